@@ -11,7 +11,8 @@ import {readManifest} from './manifest.mjs'
  */
 export async function describeCommands(root, commands) {
   const manifest = Object.values((await readManifest(root, commands)).commands)
-  const anyCommand = createRequire(import.meta.url)(join(root, ...manifest[0].relativePath)).default
+  const load = ({relativePath}) => createRequire(import.meta.url)(join(root, ...relativePath)).default
+  const anyCommand = load(manifest[0])
   const isGlobal = (name) => name in anyCommand.baseFlags && name !== 'json'
   const select = (flags, wanted) => Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
   const globalFlags = select(manifest[0].flags, isGlobal)
@@ -29,7 +30,11 @@ export async function describeCommands(root, commands) {
   }
   const shapes = JSON.parse(await readFile(join(root, 'src/shapes.json'), 'utf8'))
   const files = {'index.json': index, 'help/global-flags.json': globalFlags}
-  for (const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} of manifest) {
+  for (const command of manifest) {
+    const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} = command
+    const {impact, impactOfFlags} = new (load(command))([], {bin: 'nats'})
+    if (!impact)
+      throw new Error(`${id} does not declare its impact: add readonly impact = 'reads', 'writes' or 'deletes'`)
     const own = select(flags, (name) => !isGlobal(name))
     files[`help/${id.replaceAll(':', '/')}.json`] = {
       id,
@@ -41,6 +46,8 @@ export async function describeCommands(root, commands) {
       flags: own,
       contradictions,
       exitCodes,
+      impact,
+      impactOfFlags,
     }
     files[`shapes/${id.replaceAll(':', '/')}.json`] = shapes[id] ?? []
   }

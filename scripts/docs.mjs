@@ -3,7 +3,7 @@
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
-import {describeBuild, markUp} from './program.mjs'
+import {describeBuild, describeImpact, markUp} from './program.mjs'
 import {describeOutputs} from './shapes.mjs'
 
 const root = join(import.meta.dirname, '..')
@@ -71,6 +71,7 @@ const commandParts = (command) => [
   sentence(command.summary),
   shell([command.usage]),
   command.description && prose(command.description),
+  prose(describeImpact(command)),
   table(
     ['Argument', 'Meaning'],
     command.arguments.map((arg) => [code(arg.name.toUpperCase()), prose(arg.description) + fallback(arg)]),

@@ -2,7 +2,7 @@ import {execFile} from 'node:child_process'
 import {mkdir, readdir, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
-import {describeBuild} from './program.mjs'
+import {describeBuild, describeImpact} from './program.mjs'
 import {bold, code, italic, list, page, prose, references} from './roff.mjs'
 
 const VARIABLES = [
@@ -11,6 +11,7 @@ const VARIABLES = [
     'The nats-server to run, and 1 to install a missing one: see nats-server-run(1)',
   ],
   ['NATS_SERVER_CACHE, NATS_SERVER_RELEASES', 'Where servers are installed, and from: see nats-server-install(1)'],
+  ['NATS_READ_ONLY', '1 refuses commands that write or delete'],
   ['VISUAL, EDITOR', 'The editor for configurations, contexts and values'],
   ['NO_COLOR, FORCE_COLOR', 'Turn colours off, or on where the output is no terminal'],
   ['XDG_CONFIG_HOME, XDG_CACHE_HOME', 'Folders to use instead of ~/.config and ~/.cache'],
@@ -96,7 +97,7 @@ const topicSections = ({name}, commands) => [
 
 const commandSections = ({name, usage, summary, description = `${summary}.`, examples, ...command}, topics) => [
   ['SYNOPSIS', `${bold(`nats ${name}`)}${usage.slice(`nats ${name}`.length).replaceAll(/[^ [\]]+/g, italic)}`],
-  ['DESCRIPTION', prose(description)],
+  ['DESCRIPTION', prose(`${description}\n\n${describeImpact(command)}`)],
   ['ARGUMENTS', list(command.arguments.map((arg) => [italic(arg.name.toUpperCase()), withDefault(arg)]))],
   [
     'OPTIONS',

@@ -24,3 +24,9 @@ export const markUp = (text, code, plain) =>
     .split(/(`[^`]*`|--[a-z][a-z-]*[a-z]|\{\{.*?\}\}|\$?\b[A-Z]+_[A-Z_…]+(?:[=/][\w/]+)?)/)
     .map((part, i) => (i % 2 === 0 ? plain(part) : code(part.replace(/^`(.*)`$/s, '$1'))))
     .join('')
+
+/** `Impact: reads; with --ack: deletes.` */
+export function describeImpact({impact, flags}) {
+  const exceptions = flags.filter((flag) => flag.impact).map((flag) => `with --${flag.name}: ${flag.impact}`)
+  return `Impact: ${[impact, ...exceptions].join('; ')}.`
+}

@@ -1,5 +1,6 @@
 import type {Index, Node} from './argv.ts'
 import {type Arg, type Command, type Flag, usage} from './help.ts'
+import type {Impact, ImpactOfFlags} from './lib/connection/impact.ts'
 import {ExitCode} from './lib/errors.ts'
 import {examples, words} from './lib/flag-words.ts'
 
@@ -24,6 +25,8 @@ export type FlagHelp = {
   repeatable?: true
   default?: string
   env?: string
+  /** The impact of the command with this flag, if it is another one. */
+  impact?: Impact
   description: string
 }
 type ArgumentHelp = {
@@ -39,6 +42,7 @@ export type CommandHelp = {
   aliases?: string[]
   summary: string
   description?: string
+  impact: Impact
   usage: string
   arguments: ArgumentHelp[]
   flags: FlagHelp[]
@@ -115,6 +119,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
     aliases: aliasesOf(command.id.split(':'), command.aliases),
     summary: command.summary,
     description: command.description,
+    impact: command.impact,
     usage: usage(command),
     arguments: shown(command.args).map(({name, required, options, multiple, default: value, description = ''}) => ({
       name,
@@ -124,7 +129,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
       default: textOf(value),
       description,
     })),
-    flags: describeFlags(command.flags),
+    flags: describeFlags(command.flags, command.impactOfFlags),
     examples: examples(command),
     exit_codes:
       command.exitCodes && Object.entries(command.exitCodes).map(([code, meaning]) => ({code: Number(code), meaning})),
@@ -140,7 +145,7 @@ function jsonExample(command: Command): string {
 }
 
 /** Members without information are omitted. */
-const describeFlags = (flags: Record<string, Flag>): FlagHelp[] =>
+const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {}): FlagHelp[] =>
   shown(flags).map(({name, char, aliases, type, allowNo, helpValue, options, multiple, summary = '', ...flag}) => ({
     name,
     char,
@@ -153,6 +158,7 @@ const describeFlags = (flags: Record<string, Flag>): FlagHelp[] =>
     // oclif knows neither defaults of boolean flags nor environment variables, so they are part of the summary.
     default: textOf(flag.default) ?? (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
     env: summary.match(/ \[env: (\w+)/)?.[1],
+    impact: impacts[name],
     description: summary,
   }))
 

@@ -1,5 +1,6 @@
 import {CONNECTION_FLAGS, type Index, type Node} from './argv.ts'
 import {guides} from './guides.ts'
+import type {Impact, ImpactOfFlags} from './lib/connection/impact.ts'
 import {examples, words} from './lib/flag-words.ts'
 import {largest} from './lib/integers.ts'
 import {join, styled, styles, type Text} from './lib/output/gate.ts'
@@ -40,6 +41,8 @@ export type Command = {
   flags: Record<string, Flag>
   contradictions?: {[flag: string]: string[]}[]
   exitCodes?: {[code: string]: string}
+  impact: Impact
+  impactOfFlags?: ImpactOfFlags
 }
 type Row = [string, string]
 type Section = {title: string; lines: string[]}

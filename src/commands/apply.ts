@@ -1,16 +1,16 @@
 import {NatsCommand} from '../lib/command.ts'
 import {CliError, ExitCode} from '../lib/errors.ts'
 import {examples, Flags, repeatable} from '../lib/flags.ts'
+import {isLoss} from '../lib/jetstream/loss/loss.ts'
+import {describeLoss} from '../lib/jetstream/loss/operation.ts'
 import {toJson} from '../lib/json.ts'
 import {applyChanges, type Outcome} from '../lib/manifest/apply.ts'
 import type {Change} from '../lib/manifest/change.ts'
 import {titleOf} from '../lib/manifest/defaults.ts'
 import {contextInUse, manifestFlags, needSet} from '../lib/manifest/flags.ts'
-import {lossesOf} from '../lib/manifest/loss.ts'
 import {planChanges} from '../lib/manifest/plan.ts'
 import {readManifests} from '../lib/manifest/read.ts'
 import {renderPlan, toRecord} from '../lib/manifest/render.ts'
-import {askYes} from '../lib/output/ask.ts'
 import {counted, number} from '../lib/output/human.ts'
 
 const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delete: 'Deleted'}
@@ -18,6 +18,7 @@ const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delet
 const GRACE_MS = 30_000
 
 export default class Apply extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Create or change streams, consumers and buckets'
   static override description =
     'Makes the server match files, which `nats help apply-files` describes: YAML or JSON, output of `stream info --json`, or manifests for Kubernetes. Settings that are not in the files keep their values. If a change fails, the others continue, and the exit code is 9.'
@@ -52,15 +53,21 @@ export default class Apply extends NatsCommand {
       return {changes: []}
     }
     this.log(await renderPlan(planned))
-    const where = context === undefined ? '' : ` to the server of context ${context}`
-    await this.confirm(`Apply ${counted(planned.length, 'change')}${where}?`, {force: flags.yes}, '--yes')
+    const changes = counted(planned.length, 'change')
+    const streams = planned.map(({stream}) => stream)
+    const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}
+    const announcement = await this.confirmChange(plan, {force: flags.yes})
     const needsRecreate = (change: Change) => change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
     await this.confirmLosses(possible, flags['allow-delete'])
 
     this.grace = GRACE_MS
     const {interrupt} = this
-    const outcomes = await applyChanges(api, possible, {interrupt, report: (outcome) => this.report(outcome)})
+    const outcomes = await applyChanges(api, possible, {
+      announcement,
+      interrupt,
+      report: (outcome) => this.report(outcome),
+    })
     const refused = planned.filter(needsRecreate)
     const result = {
       changes: [
@@ -90,13 +97,15 @@ export default class Apply extends NatsCommand {
     )
     // Name all missing flags at once, instead of one in each run.
     const missing = [...new Set(losses.map(({stream}) => `--allow-delete ${stream}`))].join(' ')
-    for (const change of losses)
-      if (!(await askYes(`${titleOf(change)}: ${lossesOf(change)[0]}. Continue?`, missing)))
-        throw new CliError('aborted, nothing changed')
+    for (const change of losses) {
+      await this.confirm(`${titleOf(change)}: ${describeLoss(change, change)[0]}. Continue?`, {}, missing)
+    }
   }
 
   private report({change, status, error, deleted}: Outcome): void {
-    if (status === 'done') this.log(`${DONE[change.action]} ${titleOf(change)}`)
+    const done = `${DONE[change.action]} ${titleOf(change)}`
+    if (status === 'done' && (change.action === 'delete' || isLoss(change))) this.logDeletion(done)
+    else if (status === 'done') this.log(done)
     // Interrupted changes are only counted, in the final error.
     else if (error !== 'interrupted') this.warn(`${titleOf(change)}: ${error}`)
     if (deleted) this.warn(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)

@@ -11,7 +11,7 @@ import {closeConnection} from '../lib/connection/connect.ts'
 import {findContext} from '../lib/connection/context/store.ts'
 import type {Settings} from '../lib/connection/settings.ts'
 import {CliError, UsageError} from '../lib/errors.ts'
-import {examples} from '../lib/flags.ts'
+import {examples, readOnly} from '../lib/flags.ts'
 import {apiOver} from '../lib/jetstream/api.ts'
 import {toJson} from '../lib/json.ts'
 import {styles} from '../lib/output/gate.ts'
@@ -27,11 +27,12 @@ import type {Servers} from '../lib/system/servers.ts'
 const INTERVAL_MS = 2000
 
 export default class Browse extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Browse streams, messages, buckets and servers'
   static override description =
     'Shows everything that the user may see, and updates it. Press ? for the keys. Actions run other commands, and show their command lines.'
-  static override examples = examples('', '--context prod', '--schema "orders.>=order.proto:shop.Order"')
-  static override flags = {interval, ...decodeFlags}
+  static override examples = examples('', '--context prod --read-only', '--schema "orders.>=order.proto:shop.Order"')
+  static override flags = {interval, 'read-only': readOnly, ...decodeFlags}
 
   private decoding: DecodeFlags = {}
   private browser?: Browser
@@ -46,6 +47,7 @@ export default class Browse extends NatsCommand {
     if (!isInputTerminal() || !isOutputTerminal())
       throw new UsageError('browse needs a terminal', 'use other commands in scripts: nats stream ls --json')
 
+    if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
     this.decoding = flags
     const browser = new Browser({
       target: await this.target(),

@@ -9,6 +9,7 @@ import {counted} from '../lib/output/human.ts'
 import {quote} from '../lib/secrets.ts'
 
 export default class Cheat extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show example commands for a topic'
   static override description =
     'Lists the topics when none is given. --save writes a file for each topic, in the format of the `cheat` program.'

@@ -5,6 +5,7 @@ import {UsageError} from '../lib/errors.ts'
 import {Args, Flags} from '../lib/flags.ts'
 
 export default class Completion extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Install or print shell completion'
   static override description =
     `Tab then completes commands, flags, values and existing names: contexts, streams, consumers, buckets, keys, objects and subjects. Names come from the server in use and are cached for 10 seconds; lookups time out after 0.4 seconds.

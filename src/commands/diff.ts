@@ -10,6 +10,7 @@ import {renderPlan, toRecord} from '../lib/manifest/render.ts'
 const FORMATS = ['text', 'markdown'] as const
 
 export default class Diff extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Compare files with streams, consumers and buckets'
   static override description =
     'Shows what `nats apply` would change. The exit code is 0 if nothing would change, and 10 otherwise.'

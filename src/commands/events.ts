@@ -13,6 +13,7 @@ import {OutputStream} from '../lib/output/stream.ts'
 const CHOICE = ['all', 'js-advisory', 'js-metric', 'srv-advisory', 'no-srv-advisory', 'subjects'] as const
 
 export default class Events extends NatsCommand<Json> {
+  readonly impact = 'reads'
   static override summary = 'Show server and JetStream events'
   static override description =
     'Server events require the system account. JetStream events are sent to the account of the stream; the system account also receives leader elections and lost quorums. Unknown events are shown unformatted.'

@@ -10,6 +10,7 @@ import {counted} from '../lib/output/human.ts'
 const FORMATS = ['nats', 'kubernetes'] as const
 
 export default class Export extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Write streams, consumers and buckets as YAML'
   static override description =
     'Writes only settings that differ from the defaults. `nats apply` creates the same configuration again. Ephemeral consumers are left out. An earlier export is replaced; for a file with comments, variables or another format it asks first. If a stream or consumer cannot be reached, nothing is written and the exit code is 9.'

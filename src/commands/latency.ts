@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {BenchCommand} from '../lib/bench/command.ts'
-import type {Host} from '../lib/bench/engine.ts'
+import type {Environment} from '../lib/bench/engine.ts'
 import {rateFlag, size} from '../lib/bench/flags.ts'
 import {type Settings, servers} from '../lib/connection/settings.ts'
 import {UsageError} from '../lib/errors.ts'
@@ -8,6 +8,7 @@ import {streamAt} from '../lib/files.ts'
 import {duration, examples, text, withFallbacks} from '../lib/flags.ts'
 
 export default class Latency extends BenchCommand {
+  readonly impact = 'reads'
   static override summary = 'Measure the latency between two servers'
   static override aliases = ['lat']
   static override description =
@@ -53,7 +54,7 @@ export default class Latency extends BenchCommand {
     })
   }
 
-  protected override async host(): Promise<Host> {
+  protected override async host(): Promise<Environment> {
     const host = await super.host()
     const connection = await this.openOther(this.other)
     return {

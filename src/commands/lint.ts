@@ -15,6 +15,7 @@ const ruleNames = Flags.custom<RuleName>({
 })
 
 export default class Lint extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Check streams, consumers and buckets for common mistakes'
   static override description =
     'Shows the effect of each problem, and a command that shows more or fixes it, after asking for confirmation. Critical problems ' +

@@ -16,6 +16,7 @@ import {Publisher} from '../lib/publish/publisher.ts'
 import type {PublishRecord} from '../lib/publish/store.ts'
 
 export default class Publish extends NatsCommand<PublishRecord> {
+  readonly impact = 'writes'
   static override summary = 'Publish messages'
   static override aliases = ['pub']
   static override description =

@@ -7,6 +7,7 @@ import {write} from '../lib/output/stdout.ts'
 import {compileAnswer, MAX_COMMANDS, respond} from '../lib/service/responder.ts'
 
 export default class Reply extends NatsCommand<MessageRecord> {
+  readonly impact = 'writes'
   static override summary = 'Reply to requests'
   static override description =
     `The body, headers and arguments of --command are templates as for publish, with {{Request}}, the body of the request, and {{0}} {{1}} …, the tokens of its subject.

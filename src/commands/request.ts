@@ -5,6 +5,7 @@ import {RequestCommand, requestFlags} from '../lib/request/command.ts'
 const NEXT_REPLY_MS = 300
 
 export default class Request extends RequestCommand {
+  readonly impact = 'writes'
   static override summary = 'Send a request and wait for replies'
   static override aliases = ['req']
   static override description = `The body is the argument, or stdin, with the templates of \`nats publish\`.

@@ -10,6 +10,7 @@ import {type Server, urlOf} from '../lib/wire/server.ts'
 const FAILED = 'Failed to compute rtt for'
 
 export default class Rtt extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Measure round-trip time to the servers'
   static override description =
     'Connects to each address and shows the average round trip. Fails if no server responds; exit code 9 means that some did not.'

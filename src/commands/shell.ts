@@ -3,7 +3,7 @@ import {Readable} from 'node:stream'
 import {NatsCommand} from '../lib/command.ts'
 import {toUtf8} from '../lib/decode-text.ts'
 import {CliError, Exit, ExitCode} from '../lib/errors.ts'
-import {examples, Flags} from '../lib/flags.ts'
+import {examples, Flags, readOnly} from '../lib/flags.ts'
 import {openStdin, readLines} from '../lib/message/stdin.ts'
 import type {LineEditor} from '../lib/output/line-editor.ts'
 import {writeError} from '../lib/output/stdout.ts'
@@ -18,6 +18,7 @@ const MAX_LINE_BYTES = 64 * 1024 * 1024
 const GREETING = 'Type commands without `nats`. help shows them, exit or Ctrl+D ends.\n'
 
 export default class ShellCommand extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Run several commands over one connection'
   static override description =
     'In a terminal, type commands without `nats`; `help` lists those of the shell. Otherwise it reads commands from stdin, and stops at the first failure. `;`, `&&`, `||`, comments, quotes and `$NAME` work as in bash. A line with a pipe or redirection runs in your shell, as does `!ls`.'
@@ -25,12 +26,16 @@ export default class ShellCommand extends NatsCommand {
   static override flags = {
     file: Flags.string({char: 'f', helpValue: 'FILE', summary: 'Run the lines of this file'}),
     'keep-going': Flags.boolean({summary: 'Continue after a failure; the exit code is then 9'}),
+    'read-only': readOnly,
   }
 
   private editor?: LineEditor
 
   async run() {
     const {flags} = await this.parse(ShellCommand)
+    if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
+    // Warns if NATS_URL takes precedence over the context.
+    await this.settings()
     const isInteractive = flags.file === undefined && isInputTerminal() && isOutputTerminal()
     const shell = new Shell({
       program: NatsCommand.program!,

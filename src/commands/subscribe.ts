@@ -23,6 +23,8 @@ const SETTLE_MS = 5000
 const INTERRUPTED_MS = 300
 
 export default class Subscribe extends NatsCommand<MessageLine> {
+  readonly impact = 'reads'
+  override readonly impactOfFlags = {durable: 'deletes', ack: 'deletes', queue: 'writes'} as const
   static override summary = 'Subscribe to subjects, or read a stream'
   static override description =
     `With --stream or a starting point (--all, --last, --since, …) it reads a stream: the given one, or the one that stores the subjects. Messages arrive in order and without duplicates, even if a server restarts, followed by new ones.`

@@ -22,6 +22,7 @@ const PAGE = 1024
 const seconds = valueFlag('SECONDS', 'a time; give seconds or a duration, for example 2 or 500ms', parseSeconds)
 
 export default class Top extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Monitor a server's connections"
   static override description =
     'Keys: o and O change the order, s shows subscriptions, d host names, b exact numbers, and q quits. With --json, --output or --delimiter the result is printed once, by default after two samples, needed for rates.'

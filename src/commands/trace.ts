@@ -8,6 +8,8 @@ import {renderRoute, toRoute, traceMessage} from '../lib/trace/trace.ts'
 const RESERVED = /^(nats-trace-.*|accept-encoding)$/i
 
 export default class Trace extends NatsCommand {
+  readonly impact = 'reads'
+  override readonly impactOfFlags = {deliver: 'writes'} as const
   static override summary = "Trace a message's route"
   static override description =
     'Shows the servers, subject mappings and accounts that a message passes, and its recipients. The message is only delivered with --deliver. Requires server 2.11 or newer. The exit code is 7 if there are no recipients.'

@@ -14,6 +14,7 @@ import {
 type Round = {time: string; traffic: {kind: string; total: Total; per_second?: Total}[]}
 
 export default class Traffic extends WatchCommand<Round> {
+  readonly impact = 'reads'
   static override summary = 'Watch message traffic by kind'
   static override description =
     'Counts messages and their payload bytes. In the system account, this includes the traffic between servers.'

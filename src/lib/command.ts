@@ -6,10 +6,12 @@ import type {PrintFlags} from './bodies/flags.ts'
 import type {Printing} from './bodies/printing.ts'
 import {config} from './config.ts'
 import {Connections, type Pool} from './connection/connections.ts'
+import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
 import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './errors.ts'
 import {globalFlags} from './flags.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
+import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
 import {toJson} from './json.ts'
 import type {EncodeFlags} from './message/composer.ts'
 import type {PrintedKind} from './message/format.ts'
@@ -70,6 +72,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   protected static program?: Program
 
+  /** Read-only contexts refuse to connect, unless this is `reads`. */
+  abstract readonly impact: Impact
+  readonly impactOfFlags?: ImpactOfFlags
+
   protected globals: GlobalFlags = {}
   /** Set once the flags are read. */
   private connections!: Connections
@@ -99,9 +105,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   abstract override run(): Promise<unknown>
 
   private async finish(): Promise<number> {
+    const forced = this.interruption.listen()
     const closed = watchOutput()
     try {
-      this.printResult(await Promise.race([this.run(), this.interruption.forced, this.disconnected, closed]))
+      this.printResult(await Promise.race([this.run(), forced, this.disconnected, closed]))
       checkOutput()
       return ExitCode.Done
     } catch (error) {
@@ -160,11 +167,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   private useFlags(flags: GlobalFlags): void {
+    const impact = resolveImpact(this, flags)
+    const name = `nats ${this.ctor.id.replaceAll(':', ' ')}`
     this.globals = flags
     this.connections = new Connections(flags, {
       version: this.config.version,
       events: {warn: this.warn, lost: this.lost, trace: flags.trace ? this.warn : undefined},
       pool: NatsCommand.program?.session,
+      change: impact === 'reads' ? undefined : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
     })
   }
 
@@ -283,12 +293,60 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     else this.log(text)
   }
 
-  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
+  /** Asks for confirmation of something that removes no data from a server. Without a terminal, --force is required, or `flag` instead. */
   protected async confirm(question: string, {force}: {force?: boolean}, flag = '--force'): Promise<void> {
     this.finishChanges()
     if (force) return
     const {askYes} = await import('./output/ask.ts')
-    if (!(await askYes(question, flag))) throw new CliError('aborted, nothing changed')
+    if (!(await askYes(this.withTarget(question), flag))) throw new CliError('aborted, nothing changed')
+  }
+
+  /**
+   * For a command that was asked to delete or edit something: reports what the server removes as a consequence, and
+   * asks. Without a terminal, --force is required.
+   *
+   * @throws as Announcement.make
+   */
+  protected confirmChange(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    return this.announceLoss({...plan, asks: 'always'}, flags)
+  }
+
+  /**
+   * Reports what the server will remove because of a change. If there is something, a terminal asks, and a script gets
+   * a warning.
+   *
+   * @throws as Announcement.make
+   */
+  protected async announceLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    if (!flags['dry-run']) this.finishChanges()
+    const {Announcement} = await import('./jetstream/loss/announcement.ts')
+    return Announcement.make(plan, flags, {
+      log: (text) => this.log(text),
+      notice: this.notice,
+      warn: (text) => this.warn(this.withTarget(text)),
+      confirm: (question) => this.confirm(question, flags, plan.flag),
+    })
+  }
+
+  /** Reports on stderr what was deleted, and where. */
+  protected reportDeletion(text: string): void {
+    this.notice(this.withTarget(text))
+  }
+
+  /** Like `reportDeletion`, for a line of the result. Scripts read that without the target, which goes to stderr. */
+  protected logDeletion(text: string): void {
+    if (isOutputTerminal()) {
+      this.log(this.withTarget(text))
+      return
+    }
+    this.log(text)
+    this.reportDeletion(text)
+  }
+
+  /** Puts the context, or else the server, in front of a text, if the command has connected: `[prod] Really …?` */
+  protected withTarget(text: string): string {
+    const {target} = this.connections
+    return target === undefined ? text : `[${target}] ${text}`
   }
 
   /**

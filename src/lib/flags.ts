@@ -134,6 +134,17 @@ export const confirmation = {
   'dry-run': boolean({summary: 'Show what would change; the exit code is 10 if anything would'}),
 }
 
+/** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
+export const lossFlags = {
+  force: boolean({char: 'f', summary: 'Skip the confirmation if this deletes messages'}),
+  'dry-run': boolean({summary: 'Show what this would delete, and change nothing; the exit code is 10'}),
+}
+
+/** For commands that run other commands. */
+export const readOnly = boolean({
+  summary: 'Refuse commands that write or delete, in every context [env: NATS_READ_ONLY]',
+})
+
 const connection = (summary: string, env?: string) => ({
   summary: env ? `${summary} [env: ${env}]` : summary,
   helpGroup: 'CONNECTION',

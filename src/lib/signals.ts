@@ -24,11 +24,6 @@ export class Interrupted extends CliError {
 
 /** Handles signals for a command. */
 export class Interruption {
-  /**
-   * Rejects when the command must end at once: it does not handle signals, did not drain in time, or received a second
-   * signal.
-   */
-  readonly forced: Promise<never>
   private readonly controller = new AbortController()
   private handled = false
   /** When the first signal arrived. */
@@ -37,10 +32,16 @@ export class Interruption {
   /** How long (ms) draining may take. */
   grace = GRACE_MS
 
-  constructor() {
+  /**
+   * Installs the signal handlers.
+   *
+   * @returns a promise that rejects when the command must end at once: it does not handle signals, did not drain in
+   *   time, or received a second signal
+   */
+  listen(): Promise<never> {
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)
-    this.forced = new Promise((_, reject) => {
+    const forced = new Promise<never>((_, reject) => {
       for (const signal of SIGNALS) {
         process.on(signal, () => {
           if (this.handOver) return this.handOver(signal)
@@ -58,7 +59,8 @@ export class Interruption {
         })
       }
     })
-    this.forced.catch(() => {})
+    forced.catch(() => {})
+    return forced
   }
 
   /**

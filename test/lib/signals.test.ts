@@ -15,7 +15,7 @@ beforeEach(() => {
 async function interrupt(gap: number, ...signals: ('SIGINT' | 'SIGTERM')[]): Promise<boolean> {
   const interruption = new Interruption()
   const forced = vi.fn()
-  interruption.forced.catch(forced)
+  interruption.listen().catch(forced)
   expect(interruption.signal.aborted).toBe(false)
   for (const signal of signals) {
     process.emit(signal)

@@ -12,6 +12,7 @@ import {asError, eachStream, type Failure, listFailures, type Problem} from '../
 import {renderSaved, saveStream, UnsupportedError} from '../../lib/stream/backup/save.ts'
 
 export default class AccountBackup extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Back up all streams of an account'
   static override description =
     'If a stream cannot be backed up, the command continues with the others, lists the failures at the end, and exits with code 9. Older servers cannot back up streams in memory storage: these are warnings, or failures with --critical-warnings.'

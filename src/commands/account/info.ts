@@ -5,6 +5,7 @@ import {accountInfo, type AccountInfo as JetStreamInfo} from '../../lib/jetstrea
 import {renderRecord} from '../../lib/output/record.ts'
 
 export default class AccountInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show the connected account, its limits and usage'
   static override description =
     'If JetStream is not enabled for the account, this is reported and the exit code is still 0.'

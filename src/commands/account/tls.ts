@@ -8,6 +8,7 @@ import {certificateOf} from '../../lib/wire/internals.ts'
 const WEEK_MS = 7 * 86_400_000
 
 export default class AccountTls extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show the server's TLS certificates"
   static override description =
     'Prints the certificates in PEM format, with comments. The exit code is 1 if one expires soon or is revoked.'

@@ -15,6 +15,7 @@ import {describeProblem} from '../../lib/system/archive-format.ts'
 const NAMES = [...CHECKS.map(({code}) => code), ...Object.keys(SUITES)]
 
 export default class AuditAnalyze extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Check an audit archive for problems'
   static override description =
     'Each check ends with PASS, WARN, FAIL or SKIP. The exit code is 10 if a check fails, and 9 if none fails but the archive is incomplete. Archives and reports of the Go client are supported.'

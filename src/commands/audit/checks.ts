@@ -5,6 +5,7 @@ import {number} from '../../lib/output/human.ts'
 import {renderTable} from '../../lib/output/table.ts'
 
 export default class AuditChecks extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List the available checks'
   static override aliases = ['audit:ls']
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json']

@@ -16,6 +16,7 @@ const GRACE_MS = 10_000
 const part = (summary: string) => Flags.boolean({allowNo: true, default: true, summary})
 
 export default class AuditGather extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Collect diagnostics from all servers in an archive'
   static override description =
     `Requires the system account. \`nats audit analyze\` checks the archive. \`nats server doctor\`, \`list\`, \`report\` and others read it with --archive.

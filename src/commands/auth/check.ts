@@ -9,6 +9,7 @@ import {counted} from '../../lib/output/human.ts'
 const TWO_WEEKS_MS = 14 * 86_400_000
 
 export default class AuthCheck extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Check operators, accounts, users and keys for problems'
   static override description =
     'Checks the files on this machine, not the servers. The exit code is 10 for critical problems.'

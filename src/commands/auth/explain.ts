@@ -8,6 +8,7 @@ import {UsageError} from '../../lib/errors.ts'
 import {Args, examples} from '../../lib/flags.ts'
 
 export default class AuthExplain extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Explain a JWT or credentials file'
   static override description = 'Works offline. Seeds are never shown.'
   static override examples = examples('alice.creds', 'ACME --json')

@@ -20,6 +20,7 @@ const URL = 'nats://127.0.0.1:4222'
 type Part = {kind: string; name: string}
 
 export default class AuthInit extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create an operator, accounts, users and server configuration'
   static override description =
     'Creates the operator NAME with a system account and an account for applications, a user of each with credentials, the contexts NAME and NAME-sys that log in with them, and a configuration for nats-server. For an existing operator it adds what is missing, and lists what it left unchanged; another --url is refused (8). For a new operator the exit code is 8 when the name of a context or the configuration is taken.'

@@ -8,6 +8,7 @@ import {checkSubject} from '../../lib/message/subject.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class BenchAgent extends NatsCommand<AgentEvent> {
+  readonly impact = 'writes'
   static override summary = 'Run benchmark clients for another machine'
   static override description =
     'An agent is a service that `nats bench … --agents` finds. It runs the clients of benchmarks over its own connections, which --context, --server and so on select. It accepts one coordinator at a time, enforces its limits, and runs until interrupted.'

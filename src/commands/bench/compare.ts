@@ -9,6 +9,7 @@ import {join} from '../../lib/output/gate.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class BenchCompare extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Compare benchmark results and check thresholds'
   static override description =
     `Reads what benchmarks and plans print with --json, and shows each result next to the first one: the median of the runs, and the sum of errors and lost messages. A difference counts as better or worse only if it exceeds the variation between runs.

@@ -3,6 +3,7 @@ import {latency} from '../../lib/bench/kinds/latency.ts'
 import {examples} from '../../lib/flags.ts'
 
 export default class BenchLatency extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Measure latency at a fixed rate'
   static override description =
     'Each client publishes messages and receives them itself, or with --request sends requests to a service on the subject. Messages are sent on schedule (open loop); latency is measured from the scheduled time.'

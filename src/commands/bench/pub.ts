@@ -3,6 +3,7 @@ import {pub} from '../../lib/bench/kinds/pub.ts'
 import {examples} from '../../lib/flags.ts'
 
 export default class BenchPub extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Benchmark publishing'
   static override description =
     'A message counts when the server has received it: a PING follows each block of messages, and its round trip is the latency. With --rate, messages are sent on schedule, and latency is measured from the scheduled time.'

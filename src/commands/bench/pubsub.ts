@@ -3,6 +3,7 @@ import {pubsub} from '../../lib/bench/kinds/pubsub.ts'
 import {examples} from '../../lib/flags.ts'
 
 export default class BenchPubsub extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Benchmark publishing and delivery together'
   static override description =
     'Each message contains its publisher, number and time. Each subscriber expects all messages; missing ones count as lost, repeated ones as duplicates.'

@@ -4,6 +4,7 @@ import {loadPlan, renderPlan, renderResults, selectStages} from '../../lib/bench
 import {Args, examples, Flags, force} from '../../lib/flags.ts'
 
 export default class BenchRun extends BenchCommand {
+  readonly impact = 'deletes'
   static override summary = 'Run the benchmarks in a plan file'
   static override description =
     'A plan has stages, which run one after the other. A stage has jobs, which run at the same time. A job is a benchmark: its kind, and the flags of its command. A sweep repeats a stage with every combination of some values. See `nats help bench-plans`.'
@@ -43,9 +44,10 @@ export default class BenchRun extends BenchCommand {
     }
     const {runStages} = await import('../../lib/bench/plan-file/run.ts')
     const host = await this.host(flags)
-    for (const {jobs} of stages) for (const job of jobs) await this.confirmPurge(job.plan, flags)
+    const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
+    const announcement = await this.announcePlans(plans, flags)
 
-    const {results, failure} = await runStages(stages, host, this.notice)
+    const {results, failure} = await runStages(stages, {...host, announcement}, this.notice)
     for (const {name, warnings} of results) for (const warning of warnings) this.warn(`${name}: ${warning}`)
     if (results.length > 0) this.log(() => renderResults(results))
     if (failure) throw failure

@@ -3,6 +3,7 @@ import {sub} from '../../lib/bench/kinds/sub.ts'
 import {examples} from '../../lib/flags.ts'
 
 export default class BenchSub extends KindCommand {
+  readonly impact = 'reads'
   static override summary = 'Benchmark subscribing'
   static override description =
     'Each client expects all messages. A run starts with the first message: start the subscribers first, then `nats bench pub` on the same subject.'

@@ -5,17 +5,19 @@ import {askConsumer, askMode, askName, checkAnswers} from '../../lib/consumer/co
 import {renderConsumerInfo} from '../../lib/consumer/info.ts'
 import {consumerAdvice} from '../../lib/diagnosis/lint/rules.ts'
 import {writeOwnFile} from '../../lib/files.ts'
-import {Args, Flags, text} from '../../lib/flags.ts'
+import {Args, Flags, lossFlags, text} from '../../lib/flags.ts'
 import {explainFailure} from '../../lib/jetstream/api.ts'
 import {type ConfigFile, checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import type {ConsumerConfig} from '../../lib/jetstream/consumers.ts'
+import {forecastSavedConsumer} from '../../lib/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {toJson} from '../../lib/json.ts'
 import {namesOfGiven} from '../../lib/usage.ts'
 
 export default class ConsumerAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
     'In a terminal it prompts for missing settings; --defaults uses the defaults instead. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows.'
@@ -34,8 +36,9 @@ export default class ConsumerAdd extends NatsCommand {
     defaults: Flags.boolean({summary: 'Do not prompt; use the defaults for settings without a flag'}),
     output: text('FILE', 'Write the configuration to a file instead of creating the consumer'),
     validate: Flags.boolean({summary: 'Validate and show the configuration without creating the consumer'}),
+    ...lossFlags,
   }
-  static override contradictions = [contradictions]
+  static override contradictions = [contradictions, {'dry-run': ['output']}]
 
   async run() {
     const {args, flags, raw} = await this.parse(ConsumerAdd)
@@ -63,7 +66,10 @@ export default class ConsumerAdd extends NatsCommand {
       }
       return config
     }
-    const create = () => explainFailure('Consumer creation failed', putConsumer(api, stream, config))
+    const forecast = await forecastSavedConsumer(api, stream, config)
+    const announcement = await this.announceLoss({effect: `save ${forecast.title}`, forecasts: [forecast]}, flags)
+
+    const create = () => explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
     const info = await withFile(api, file, CONSUMER_FIELDS, create)
 
     this.log(renderConsumerInfo(info))

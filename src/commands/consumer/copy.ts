@@ -3,15 +3,17 @@ import {buildConsumer, named, putConsumer} from '../../lib/consumer/config/build
 import {consumerFlags, contradictions} from '../../lib/consumer/config/flags.ts'
 import {renderConsumerInfo} from '../../lib/consumer/info.ts'
 import {UsageError} from '../../lib/errors.ts'
-import {Args} from '../../lib/flags.ts'
+import {Args, lossFlags} from '../../lib/flags.ts'
 import {explainFailure} from '../../lib/jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/jetstream/config/metadata.ts'
 import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
+import {forecastSavedConsumer} from '../../lib/jetstream/loss/forecast.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 
 export default class ConsumerCopy extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Copy a consumer'
   static override description = 'The state is not copied: the new consumer starts where its deliver policy says.'
   static override aliases = ['consumer:cp']
@@ -21,7 +23,7 @@ export default class ConsumerCopy extends NatsCommand {
     source: Args.string({required: true, description: 'Consumer whose configuration is copied'}),
     destination: Args.string({required: true, description: 'Name of the new consumer'}),
   }
-  static override flags = {all, ...consumerFlags}
+  static override flags = {all, ...consumerFlags, ...lossFlags}
   static override contradictions = [contradictions]
 
   async run() {
@@ -34,8 +36,10 @@ export default class ConsumerCopy extends NatsCommand {
     )
     const config = buildConsumer(named(withoutServerMetadata(source.config), args.destination, flags.ephemeral), flags)
     checkConfig(config, CONSUMER_FIELDS)
+    const forecast = await forecastSavedConsumer(api, stream, config)
+    const announcement = await this.announceLoss({effect: `save ${forecast.title}`, forecasts: [forecast]}, flags)
 
-    const info = await explainFailure('Consumer creation failed', putConsumer(api, stream, config))
+    const info = await explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
 
     this.log(renderConsumerInfo(info))
     return info

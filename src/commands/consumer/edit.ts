@@ -13,11 +13,12 @@ import {
 } from '../../lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
+import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
-import {planEdit} from '../../lib/manifest/edit.ts'
 import {namesOfGiven} from '../../lib/usage.ts'
 
 export default class ConsumerEdit extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Edit a consumer'
   static override description = changeDescription('name, deliver policy and ack policy of the consumer')
   static override aliases = ['consumer:update']
@@ -34,25 +35,28 @@ export default class ConsumerEdit extends NatsCommand {
     const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
     const api = await this.jetstream()
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
+    const {config: before} = present
+    const title = `Consumer ${stream} > ${consumer}`
 
     const info = await changeConfig(
       api,
       {
-        title: `Consumer ${stream} > ${consumer}`,
-        before: present.config,
+        title,
+        before,
         fields: CONSUMER_FIELDS,
         identity: CONSUMER,
         about: aboutField,
-        plan: (config) => planEdit(api, {stream, consumer}, present.config, config),
+        forecast: (after) =>
+          forecastLoss(api, title, {kind: 'consumer', stream, consumer, action: 'update', before, after}),
         build: (config) => buildConsumer(config, flags),
-        update: (config) => putConsumer(api, stream, config, 'update'),
+        update: (config, announcement) => putConsumer(api, stream, config, announcement, 'update'),
       },
       {file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive), 'dry-run': flags['dry-run']},
       {
         announce: (text) => this.announce(text, flags),
         warn: this.warn,
         notice: this.notice,
-        confirm: (question) => this.confirm(question, flags),
+        confirm: (plan) => this.confirmChange(plan, flags),
       },
     )
     if (!info) return flags['dry-run'] ? {differences: []} : present

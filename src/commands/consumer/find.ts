@@ -6,6 +6,7 @@ import {unreachable} from '../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 
 export default class ConsumerFind extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Find consumers by state or configuration'
   static override aliases = ['consumer:query']
   static override examples = examples(

@@ -5,6 +5,7 @@ import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
 
 export default class ConsumerGraph extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Plot a consumer's activity"
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS DISPATCH']
   static override args = consumerArgs

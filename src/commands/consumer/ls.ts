@@ -13,6 +13,7 @@ import {all, noSelect, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {styled} from '../../lib/output/gate.ts'
 
 export default class ConsumerLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List consumers'
   static override aliases = ['consumer:list']
   static override examples = examples('ORDERS', 'ORDERS --names', '-A --unhealthy', '-A --sort lag --top 10')

@@ -9,6 +9,7 @@ import {OutputStream} from '../../lib/output/stream.ts'
 import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
 
 export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
+  readonly impact = 'deletes'
   static override summary = 'Fetch messages from a pull consumer'
   static override description =
     'Waits for messages for up to --timeout. Messages are acknowledged after they were printed.'

@@ -19,6 +19,7 @@ type Pause = {paused?: boolean; pause_until?: string; pause_remaining?: Integer}
 type Paused = Pause & {stream: string; consumer: string; dry_run?: boolean}
 
 export default class ConsumerPause extends SeveralCommand {
+  readonly impact = 'writes'
   static override summary = 'Pause consumers'
   static override description = `${PATTERNS} After the names, the last argument is always the time.`
   static override examples = examples(
@@ -51,7 +52,7 @@ export default class ConsumerPause extends SeveralCommand {
     const {stream, consumer} = await pickBoth(api, {stream: args.stream, consumer: words[0]}, pickOptions(flags))
     const until = await this.chooseEnd(api, given)
     const effect = `pause Consumer ${stream} > ${consumer} until ${dateTime(until)}`
-    return this.changeOne(effect, this.pause(api, stream, consumer, until), flags)
+    return this.changeOne({effect}, this.pause(api, stream, consumer, until), flags)
   }
 
   /** Prompts for the end of the pause, unless it is given. */

@@ -11,6 +11,7 @@ import {styled} from '../../lib/output/gate.ts'
 import {counted, number, shortList} from '../../lib/output/human.ts'
 
 export default class ConsumerReport extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on consumers'
   static override examples = examples('ORDERS', 'ORDERS --leaders', '-A --unhealthy', '-A --sort lag --top 10')
   static override args = {stream: streamArg}

@@ -1,17 +1,24 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {renderConsumerState} from '../../lib/consumer/info.ts'
-import {examples, force, sequence} from '../../lib/flags.ts'
-import {pickBoth, readConsumer} from '../../lib/jetstream/consumers.ts'
+import {confirmation, examples, sequence} from '../../lib/flags.ts'
+import {pickBoth} from '../../lib/jetstream/consumers.ts'
+import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
+import {resetConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {checkFeatures} from '../../lib/jetstream/requirements.ts'
 
 export default class ConsumerReset extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Reset a consumer to an earlier sequence'
   static override description =
-    'Without --sequence, delivery continues after the last acknowledged message (the ack floor), and pending acknowledgements are dropped.'
+    'Without --sequence, delivery continues after the last acknowledged message (the ack floor), and pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
   static override examples = examples('ORDERS DISPATCH --force', 'ORDERS DISPATCH --sequence 5 --force')
   static override args = consumerArgs
-  static override flags = {all, sequence: sequence({summary: 'Stream sequence of the next message to deliver'}), force}
+  static override flags = {
+    all,
+    sequence: sequence({summary: 'Stream sequence of the next message to deliver'}),
+    ...confirmation,
+  }
 
   async run() {
     const {args, flags} = await this.parse(ConsumerReset)
@@ -19,10 +26,12 @@ export default class ConsumerReset extends NatsCommand {
     // The server does not respond to a reset if the consumer does not exist.
     const {stream, consumer} = await pickBoth(api, args, {all: flags.all, select: !flags.force, mustExist: true})
     await checkFeatures(api, [{what: 'the reset of a consumer', version: '2.14.0'}])
-    await this.confirm(`Really reset the Consumer ${stream} > ${consumer}?`, flags)
+    const title = `Consumer ${stream} > ${consumer}`
+    const reset = {kind: 'consumer', stream, consumer, action: 'reset', sequence: flags.sequence} as const
+    const forecasts = [await forecastLoss(api, title, reset)]
+    const announcement = await this.confirmChange({effect: `reset the ${title}`, forecasts}, flags)
 
-    const payload = flags.sequence ? {seq: flags.sequence} : undefined
-    const info = readConsumer(await api.request(`CONSUMER.RESET.${stream}.${consumer}`, payload))
+    const info = await resetConsumer(api, reset, announcement)
 
     this.log(renderConsumerState(info))
     return info

@@ -11,6 +11,7 @@ import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from 
 type Resumed = {stream: string; consumer: string; paused: boolean; paused_until?: string; dry_run?: boolean}
 
 export default class ConsumerResume extends SeveralCommand {
+  readonly impact = 'writes'
   static override summary = 'Resume paused consumers'
   static override description = `${PATTERNS} Of several consumers, those that are not paused are left out.`
   static override examples = [
@@ -38,7 +39,7 @@ export default class ConsumerResume extends SeveralCommand {
     const {stream, consumer, info} = await pickConsumerInfo(api, picked, {all: flags.all, select: !flags.force})
     if (!info.paused) throw new CliError(`${stream} > ${consumer} is not paused`)
     const effect = `resume Consumer ${stream} > ${consumer}, paused until ${pausedUntil(info)}`
-    return this.changeOne(effect, this.resume(api, stream, info), flags)
+    return this.changeOne({effect}, this.resume(api, stream, info), flags)
   }
 
   private resume(api: JetStreamApi, stream: string, info: ConsumerInfo): Step<Resumed> {

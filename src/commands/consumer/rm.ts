@@ -3,9 +3,10 @@ import {UsageError} from '../../lib/errors.ts'
 import {confirmation, examples} from '../../lib/flags.ts'
 import {ifAvailable, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/jetstream/consumers.ts'
+import {forecastDeletedConsumers} from '../../lib/jetstream/loss/forecast.ts'
+import {deleteConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
 import {checkSame, infoForRemoval} from '../../lib/jetstream/remove.ts'
-import {lossesOf, lostWithConsumers} from '../../lib/manifest/loss.ts'
 import {counted} from '../../lib/output/human.ts'
 import {SeveralCommand, type Step} from '../../lib/several/command.ts'
 import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
@@ -13,6 +14,7 @@ import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
 
 export default class ConsumerRm extends SeveralCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete consumers'
   static override description = PATTERNS
   static override aliases = ['consumer:delete', 'consumer:del']
@@ -32,22 +34,16 @@ export default class ConsumerRm extends SeveralCommand {
     if (await areConsumers(api, args.stream, words)) {
       const stream = args.stream!
       const consumers = await selectConsumers(api, stream, words)
-      await this.warnOfLoss(api, stream, consumers.length)
+      const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), consumers.length)]
       const steps = consumers.map((info) => this.removal(api, stream, info.name, flags.force ? undefined : info))
       const effect = `delete ${counted(consumers.length, 'consumer')} of Stream ${stream}`
-      return this.changeSeveral({table: renderConsumers(consumers), effect, steps}, flags)
+      return this.changeSeveral({table: renderConsumers(consumers), effect, forecasts, steps}, flags)
     }
     const {stream, consumer} = await pickBoth(api, {stream: args.stream, consumer: words[0]}, pickOptions(flags))
     const shown = flags.force ? undefined : await ifAvailable(consumerInfo(api, stream, consumer))
-    await this.warnOfLoss(api, stream, 1)
-    return this.changeOne(`delete Consumer ${stream} > ${consumer}`, this.removal(api, stream, consumer, shown), flags)
-  }
-
-  /** Streams with the retention policy "interest" delete messages that no other consumer needs. */
-  private async warnOfLoss(api: JetStreamApi, stream: string, count: number): Promise<void> {
-    const info = await infoForRemoval(api, stream)
-    const losses = info ? lossesOf({action: 'delete', ...lostWithConsumers(info, count), positions: 0}) : []
-    for (const loss of losses) this.warn(`WARNING: Stream ${stream}: ${loss}`)
+    const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), 1)]
+    const effect = `delete Consumer ${stream} > ${consumer}`
+    return this.changeOne({effect, forecasts}, this.removal(api, stream, consumer, shown), flags)
   }
 
   /** @param shown the consumer as the user saw it before the question */
@@ -56,10 +52,10 @@ export default class ConsumerRm extends SeveralCommand {
     return {
       name,
       expected: removed,
-      run: async () => {
+      run: async (announcement) => {
         if (shown) checkSame(shown, await consumerInfo(api, stream, name))
-        await api.request(`CONSUMER.DELETE.${stream}.${name}`)
-        this.notice(`Deleted Consumer ${stream} > ${name}`)
+        await deleteConsumer(api, stream, name, announcement)
+        this.reportDeletion(`Deleted Consumer ${stream} > ${name}`)
         return removed
       },
     }

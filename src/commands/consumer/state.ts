@@ -6,6 +6,7 @@ import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/jetstream/pick.ts'
 
 export default class ConsumerState extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show a consumer's state"
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --json | jq .num_pending')
   static override args = consumerArgs

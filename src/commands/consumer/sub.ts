@@ -8,6 +8,7 @@ import {OutputStream} from '../../lib/output/stream.ts'
 import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
 
 export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
+  readonly impact = 'deletes'
   static override summary = 'Print messages of a push consumer, or one of a pull consumer'
 
   static override hidden = true

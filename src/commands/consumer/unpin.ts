@@ -6,6 +6,7 @@ import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {askChoice} from '../../lib/output/ask.ts'
 
 export default class ConsumerUnpin extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Unpin the client of a priority group'
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS PINNED primary --force']
   static override args = {...consumerArgs, group: Args.string({description: 'Priority group whose client is unpinned'})}

@@ -2,6 +2,7 @@ import {ContextCommand, saveFlags} from '../../lib/context/command.ts'
 import {Args, examples} from '../../lib/flags.ts'
 
 export default class ContextAdd extends ContextCommand {
+  readonly impact = 'writes'
   static override summary = 'Create or update a context'
   static override description =
     'Saves the given connection flags and the NATS_… variables in the environment. Other settings of an existing context are kept; an empty value ("") clears a setting. --timeout, --connection-name and --trace are not saved.'
@@ -10,6 +11,7 @@ export default class ContextAdd extends ContextCommand {
     'local --server nats://127.0.0.1:4222 --description "my machine" --select',
     'prod --server tls://nats.example.net --user ops --password "$SECRET"',
     'prod --creds prod.creds --embed',
+    'prod --read-only',
   )
   static override args = {name: Args.string({description: 'Name of the context', required: true})}
   static override flags = saveFlags

@@ -2,6 +2,7 @@ import {ContextCommand, saveFlags} from '../../lib/context/command.ts'
 import {Args, examples} from '../../lib/flags.ts'
 
 export default class ContextCopy extends ContextCommand {
+  readonly impact = 'writes'
   static override summary = 'Copy a context'
   static override description =
     'Fails if the new name exists. As with `context add`, NATS_… variables in the environment are saved too.'

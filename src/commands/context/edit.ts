@@ -4,6 +4,7 @@ import {editContext} from '../../lib/context/edit.ts'
 import {Args} from '../../lib/flags.ts'
 
 export default class ContextEdit extends ContextCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit a context in your editor'
   static override description =
     'Opens the settings as YAML, including secrets. Invalid text is not saved, and you can edit it again.'

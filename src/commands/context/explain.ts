@@ -12,9 +12,16 @@ import {CliError} from '../../lib/errors.ts'
 import {Args, examples, Flags} from '../../lib/flags.ts'
 import {renderRecord} from '../../lib/output/record.ts'
 
-type Explained = {context: string | null; settings: ShownSetting[]; credentials: ShownLogin[]; servers?: Probe[]}
+type Explained = {
+  context: string | null
+  read_only: boolean
+  settings: ShownSetting[]
+  credentials: ShownLogin[]
+  servers?: Probe[]
+}
 
 export default class ContextExplain extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show where each connection setting comes from'
   static override description =
     'A flag takes precedence over the environment variable, then the context, then the default. --connect connects to each server and shows each step; the exit code is that of the failure, or 9 if only some servers fail.'
@@ -32,6 +39,7 @@ export default class ContextExplain extends NatsCommand {
     this.log(`${renderRecord(headline, settingsSections(settings, logins))}\n`)
     const explained: Explained = {
       context: settings.context ?? null,
+      read_only: settings.readOnly !== undefined,
       settings: showSettings(settings),
       credentials: logins,
     }

@@ -6,6 +6,7 @@ import {Args, examples, Flags} from '../../lib/flags.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
 
 export default class ContextInfo extends ContextCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a context'
   static override description =
     '--connect connects with only the settings of the context, and fails if that fails. `context explain` shows the settings in use, including flags and variables.'

@@ -1,4 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
+import {READ_ONLY} from '../../lib/connection/context/context.ts'
 import {listContexts, selectedContext} from '../../lib/connection/context/store.ts'
 import {maskedContext} from '../../lib/context/render.ts'
 import {examples, Flags} from '../../lib/flags.ts'
@@ -7,6 +8,7 @@ import {renderTable} from '../../lib/output/table.ts'
 import {maskUrls} from '../../lib/secrets.ts'
 
 export default class ContextLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List contexts'
   static override description =
     'Unreadable contexts are reported on stderr. JSON shows secrets as ***; the file at "path" contains them.'
@@ -37,7 +39,8 @@ export default class ContextLs extends NatsCommand {
     } else {
       const rows = contexts.map(({context}, i) => {
         const [name, description] = described[i]!
-        return [name === selected ? `${name}*` : name, description, maskUrls(context.url)]
+        const marks = `${name === selected ? '*' : ''}${context.read_only ? READ_ONLY : ''}`
+        return [name + marks, description, maskUrls(context.url)]
       })
       this.log(renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {shorten: [1, 2], drop: [2]}))
     }

@@ -3,6 +3,7 @@ import {ContextCommand} from '../../lib/context/command.ts'
 import {NotFoundError} from '../../lib/errors.ts'
 
 export default class ContextPrevious extends ContextCommand {
+  readonly impact = 'writes'
   static override summary = 'Switch back to the previous context'
   static override aliases = ['-']
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> context -']

@@ -4,6 +4,7 @@ import {pickContext} from '../../lib/context/command.ts'
 import {Args, confirmation, examples} from '../../lib/flags.ts'
 
 export default class ContextRm extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete a context'
   static override description =
     'Removing the selected context clears the selection. With --force a missing context is not an error.'

@@ -2,6 +2,7 @@ import {ContextCommand, pickContext} from '../../lib/context/command.ts'
 import {Args, examples} from '../../lib/flags.ts'
 
 export default class ContextSelect extends ContextCommand {
+  readonly impact = 'writes'
   static override summary = 'Select the default context'
   static override aliases = ['switch', 'set']
   static override examples = examples('prod')

@@ -3,6 +3,7 @@ import {unselectContext} from '../../lib/connection/context/store.ts'
 import {examples} from '../../lib/flags.ts'
 
 export default class ContextUnselect extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Clear the default context'
   static override examples = examples('')
 

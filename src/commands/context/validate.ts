@@ -5,6 +5,7 @@ import {CliError, ExitCode} from '../../lib/errors.ts'
 import {Args, examples, Flags} from '../../lib/flags.ts'
 
 export default class ContextValidate extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Check contexts for problems'
   static override description =
     'Exits with 1 if a context has problems. For one named context the exit code is more specific: 2 for missing or damaged files, 4 permission denied, 5 no server, 6 timeout.'

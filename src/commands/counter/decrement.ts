@@ -3,6 +3,7 @@ import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '../../lib
 import {minus} from '../../lib/integers.ts'
 
 export default class CounterDecrement extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Decrement a counter'
   static override description = 'Prints the new value. Like an increment, it is never sent twice.'
   static override aliases = ['counter:decr', 'counter:dec', 'counter:d']

@@ -2,6 +2,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {counterStream, readCounter, stream, subjectArg} from '../../lib/counter/counter.ts'
 
 export default class CounterGet extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Print a counter's value"
   static override aliases = ['counter:g']
   static override examples = ['<%= config.bin %> <%= command.id %> hits.home']

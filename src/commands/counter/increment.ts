@@ -2,6 +2,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '../../lib/counter/counter.ts'
 
 export default class CounterIncrement extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Increment a counter'
   static override description =
     'Prints the new value. An increment without an acknowledgement is not sent again, because it could count twice.'

@@ -6,6 +6,7 @@ import {streamSubjects} from '../../lib/jetstream/streams.ts'
 import {checkSubject, refusePartialWildcards} from '../../lib/message/subject.ts'
 
 export default class CounterList extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List the counters of a stream'
   static override aliases = ['counter:l', 'counter:ls']
   static override examples = examples('"hits.>"', '--stream HITS --json')

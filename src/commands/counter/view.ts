@@ -2,6 +2,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {counterStream, readCounter, renderCounter, stream, subjectArg} from '../../lib/counter/counter.ts'
 
 export default class CounterView extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a counter with its sources'
   static override aliases = ['counter:v']
   static override examples = ['<%= config.bin %> <%= command.id %> hits.home']

@@ -14,6 +14,7 @@ import {counted} from '../../lib/output/human.ts'
 type Item = {letter: Letter; origin?: Origin}
 
 export default class DeadLettersDrop extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete dead letters without publishing their messages'
   static override description =
     'The messages stay in their streams, unless --messages is given. Work queues keep them forever, although no consumer receives them.'

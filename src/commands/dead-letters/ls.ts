@@ -6,6 +6,7 @@ import {Args, examples} from '../../lib/flags.ts'
 import {compareIntegers} from '../../lib/integers.ts'
 
 export default class DeadLettersLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List messages that consumers gave up on'
   static override description =
     `A consumer gives up on a message after --max-deliver attempts, or when a client terminates it. \`nats dead-letters setup\` creates the stream that keeps a list of these dead letters.

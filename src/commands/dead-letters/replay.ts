@@ -12,6 +12,7 @@ import {checkSubject} from '../../lib/message/subject.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class DeadLettersReplay extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Publish messages again that consumers gave up on'
   static override description =
     `Publishes each message to its subject, with its headers and a new Nats-Msg-Id, and removes its dead letters when a stream has stored it. All consumers of the subject receive it, not only the one that gave up.

@@ -4,6 +4,7 @@ import {count, durationLimit, examples, sizeLimit, withFallbacks} from '../../li
 import {newStream} from '../../lib/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/jetstream/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS} from '../../lib/jetstream/dead-letters.ts'
+import {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {covers} from '../../lib/message/subject.ts'
@@ -12,6 +13,7 @@ const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20
 
 export default class DeadLettersSetup extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create the stream that keeps dead letters'
   static override description =
     `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves stay in their streams.
@@ -42,14 +44,18 @@ Any other stream with the same subjects works as well, for example one in a file
     }
     const isCluster = !api.isForeign && Boolean(api.connection.info?.cluster)
 
-    const info = await createStream(api, {
-      ...newStream('DEAD_LETTERS'),
-      description: 'Messages that consumers gave up on',
-      subjects: DEAD_LETTER_SUBJECTS,
-      max_age: flags['max-age'] ?? MONTH,
-      max_bytes: flags['max-bytes'] ?? SIZE,
-      num_replicas: flags.replicas ?? (isCluster ? 3 : 1),
-    })
+    const info = await createStream(
+      api,
+      {
+        ...newStream('DEAD_LETTERS'),
+        description: 'Messages that consumers gave up on',
+        subjects: DEAD_LETTER_SUBJECTS,
+        max_age: flags['max-age'] ?? MONTH,
+        max_bytes: flags['max-bytes'] ?? SIZE,
+        num_replicas: flags.replicas ?? (isCluster ? 3 : 1),
+      },
+      Announcement.forOwnData('DEAD_LETTERS'),
+    )
 
     this.log(`Stream ${info.config.name} was created`)
     return info

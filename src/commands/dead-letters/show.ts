@@ -7,6 +7,7 @@ import {examples, Flags} from '../../lib/flags.ts'
 import {MessageWriter} from '../../lib/stream/messages.ts'
 
 export default class DeadLettersShow extends NatsCommand<LetterRecord> {
+  readonly impact = 'reads'
   static override summary = 'Print messages that consumers gave up on'
   static override description =
     'Prints the messages like `nats stream cat`, each with the reason. --expression can use all members that --json prints.'

@@ -13,6 +13,7 @@ import {conform} from '../../lib/system/conform.ts'
 import {parseYaml} from '../../lib/yaml.ts'
 
 export default class ErrorsEdit extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit an error definition in your editor'
   static override description =
     'Uses the editor in VISUAL or EDITOR. The file has the format of errors.json of the server, and is created if it does not exist. Without a number a new error is added. Invalid text is not saved, but can be edited again.'

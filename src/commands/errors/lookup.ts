@@ -9,6 +9,7 @@ import {wrap} from '../../lib/output/wrap.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class ErrorsLookup extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Explain a JetStream error code'
   static override description = 'JetStream errors contain their number: stream not found (10059).'
   static override aliases = ['find', 'get', 'l', 'view', 'show'].map((alias) => `errors:${alias}`)

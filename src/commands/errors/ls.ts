@@ -15,6 +15,7 @@ const ORDERS: {[name: string]: 'error_code' | 'code' | 'description'} = {
 }
 
 export default class ErrorsLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List JetStream error codes'
   static override aliases = ['errors:list']
   static override examples = examples('', '"stream name" description --reverse')

@@ -6,6 +6,7 @@ import {inputName, readInputText} from '../../lib/message/stdin.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class ErrorsValidate extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Validate an error definition file'
   static override description = 'The exit code is 1 if the file has errors.'
   static override examples = ['<%= config.bin %> <%= command.id %> errors.json']

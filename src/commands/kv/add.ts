@@ -4,9 +4,11 @@ import {examples} from '../../lib/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/jetstream/bucket/kind.ts'
+import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {addFlags, newKvConfig, renderKvInfo} from '../../lib/kv/config.ts'
 
 export default class KvAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a key-value bucket'
   static override description =
     'An existing bucket with the same configuration is left unchanged. With a different configuration the exit code is 8.'
@@ -24,8 +26,11 @@ export default class KvAdd extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvAdd)
     const config = newKvConfig(args.bucket, flags)
+    const api = await this.jetstream()
+    const forecasts = [await forecastNewStream(api, config)]
+    const announcement = await this.announceLoss({effect: `create bucket ${args.bucket}`, forecasts}, {})
 
-    const info = await createBucket(await this.jetstream(), KV, config)
+    const info = await createBucket(api, KV, config, announcement)
 
     this.log(renderKvInfo(info))
     for (const advice of streamAdvice(info)) this.notice(advice)

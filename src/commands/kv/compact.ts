@@ -9,6 +9,7 @@ import {counted} from '../../lib/output/human.ts'
 const MARKER_AGE_MS = 30 * 60_000
 
 export default class KvCompact extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove the history of deleted keys'
   static override description =
     'Delete markers younger than --older-than are kept, so that clients that reconnect still see the deletion.'
@@ -29,14 +30,16 @@ export default class KvCompact extends NatsCommand {
     const describe = ({purged, keys}: {purged: Integer; keys: number}) =>
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
-      const found = await compact(bucket, {...options, isDry: true})
+      const found = await compact(bucket, options)
       return this.preview(`remove ${describe(found)}`, {bucket: bucket.name, ...found}, found.purged > 0)
     }
-    await this.confirm(`Purge all historic values and audit trails for deleted keys in bucket ${bucket.name}?`, flags)
+    const question = `Purge all historic values and audit trails for deleted keys in bucket ${bucket.name}?`
+    const effect = `compact bucket ${bucket.name}`
+    const announcement = await this.confirmChange({effect, question, streams: [bucket.stream]}, flags)
 
-    const removed = await compact(bucket, options)
+    const removed = await compact(bucket, options, announcement)
 
-    this.notice(`Removed ${describe(removed)}`)
+    this.reportDeletion(`Removed ${describe(removed)}`)
     return {bucket: bucket.name, ...removed}
   }
 }

@@ -8,6 +8,7 @@ import {encodeFlags} from '../../lib/message/composer.ts'
 import {span} from '../../lib/output/human.ts'
 
 export default class KvCreate extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a key, and fail if it exists'
   static override description =
     'A deleted or expired key can be created again. If the key has a value, the exit code is 8 and the error shows its revision. The TTL applies to this value only, not to later values of the key. In a bucket with a history greater than 1, servers since 2.12 raise it to at least the marker TTL of the bucket.'

@@ -10,6 +10,7 @@ import {
   removalFlags,
   removeBucket,
   removedBucket,
+  streamOf,
 } from '../../lib/jetstream/bucket/kind.ts'
 import {describeContent} from '../../lib/jetstream/remove.ts'
 import {checkKey} from '../../lib/kv/entry.ts'
@@ -18,6 +19,7 @@ import {deleteKey} from '../../lib/kv/write.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class KvDel extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete a key or a bucket'
   static override description =
     'Deleting a key adds a delete marker, which watchers see, and keeps its history. `purge` removes the history too.'
@@ -33,13 +35,14 @@ export default class KvDel extends NatsCommand {
     if (isWhole(args.key, flags)) {
       const api = await this.jetstream()
       const shown = await bucketForRemoval(api, KV, name)
-      if (flags['dry-run'])
-        return this.preview(`delete bucket ${name}${describeContent(shown)}`, removedBucket(name, shown))
-      await this.confirmBucket(api, name, flags)
+      const effect = `delete bucket ${name}${describeContent(shown)}`
+      if (flags['dry-run']) return this.preview(effect, removedBucket(name, shown))
+      const question = flags.force ? undefined : await this.composeQuestion(api, name)
+      const announcement = await this.confirmChange({effect, question, streams: [streamOf(KV, name)]}, flags)
 
-      const removed = await removeBucket(api, KV, name, flags.force ? undefined : shown)
+      const removed = await removeBucket(api, KV, name, flags.force ? undefined : shown, announcement)
 
-      this.notice(`Deleted bucket ${name}${describeContent(removed)}`)
+      this.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
       return removedBucket(name, removed)
     }
     const key = checkKey(args.key!)
@@ -54,14 +57,13 @@ export default class KvDel extends NatsCommand {
 
     const revision = await deleteKey(bucket, key)
 
-    if (hasValue) this.notice(`Deleted key ${name} > ${key}`)
+    if (hasValue) this.reportDeletion(`Deleted key ${name} > ${key}`)
     return {bucket: name, key, revision}
   }
 
-  private async confirmBucket(api: JetStreamApi, name: string, flags: {force?: boolean}): Promise<void> {
-    if (flags.force) return
+  private async composeQuestion(api: JetStreamApi, name: string): Promise<string> {
     const {countKeys} = await import('../../lib/kv/scan.ts')
     const keys = await countKeys(await Bucket.open(api, name), this.warn)
-    await this.confirm(`Delete bucket ${name}${keys === undefined ? '' : ` (${counted(keys, 'key')})`}?`, flags)
+    return `Delete bucket ${name}${keys === undefined ? '' : ` (${counted(keys, 'key')})`}?`
   }
 }

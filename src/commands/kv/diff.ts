@@ -10,6 +10,7 @@ import {counted, number} from '../../lib/output/human.ts'
 import {OutputStream} from '../../lib/output/stream.ts'
 
 export default class KvDiff extends NatsCommand<Difference> {
+  readonly impact = 'reads'
   static override summary = 'Compare two buckets'
   static override description =
     `Use CONTEXT/BUCKET for a bucket that is reached with a saved context. The connection flags apply to buckets without one.

@@ -11,6 +11,7 @@ import {currentValue} from '../../lib/kv/read.ts'
 import {encodeValue, putValue} from '../../lib/kv/write.ts'
 
 export default class KvEditValue extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit a value in your editor'
   static override description =
     `Uses the editor in VISUAL or EDITOR. If the key has changed in the meantime, nothing is written, the exit code is 8, and the error names a file with your text. An unchanged text is not written. A compressed text is decompressed for the editor, and compressed again.

@@ -7,6 +7,7 @@ import {exportBucket} from '../../lib/kv/export.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class KvExport extends NatsCommand<EntryRecord> {
+  readonly impact = 'reads'
   static override summary = 'Export keys and values as JSON lines'
   static override description =
     'Each line has a key with its newest value, revision and time. `kv import` reads this format. The export is complete even if a server restarts.'

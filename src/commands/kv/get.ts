@@ -10,6 +10,7 @@ import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
 import {shownValueOf} from '../../lib/kv/read.ts'
 
 export default class KvGet extends NatsCommand<EntryRecord> {
+  readonly impact = 'reads'
   static override summary = 'Get a value'
   static override description = `Values that are not UTF-8 are shown in base64; --raw prints the exact bytes.
 

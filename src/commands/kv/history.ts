@@ -7,6 +7,7 @@ import {type HistoryRow, historyRow, renderHistory} from '../../lib/kv/render.ts
 import {readHistory} from '../../lib/kv/scan.ts'
 
 export default class KvHistory extends NatsCommand<EntryRecord> {
+  readonly impact = 'reads'
   static override summary = 'Show the history of a key'
   static override examples = examples('CONFIG app.theme', 'CONFIG "app.>" --json')
   static override args = {bucket: bucketArg, key: patternArg}

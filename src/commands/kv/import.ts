@@ -3,15 +3,18 @@ import {addAbortSignal} from 'node:stream'
 import {NatsCommand} from '../../lib/command.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
 import {Args, count, Flags} from '../../lib/flags.ts'
+import {minus, plus} from '../../lib/integers.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
+import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {Import} from '../../lib/kv/import.ts'
 import {checkEntries, countedEntries} from '../../lib/kv/record.ts'
 import {openStdin} from '../../lib/message/stdin.ts'
-import {number} from '../../lib/output/human.ts'
+import {counted, number} from '../../lib/output/human.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class KvImport extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Import keys and values'
   static override description =
     `Reads the format of \`kv export\`; \`key\` and \`value\` are enough. DELETE and PURGE entries delete the key. Keys get new revisions, and their TTL restarts.
@@ -47,7 +50,16 @@ If the import stops early, it reports the line to continue from (--from-line).`
     const result = await new Import(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(openInput)
     const skipped = result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
     this.log(`Stored ${countedEntries(result.stored)} in ${name}${skipped}`)
+    await this.reportReplaced(bucket, result.stored)
     return result
+  }
+
+  /** The input is read only once, so the revisions that it replaces can only be counted afterwards. */
+  private async reportReplaced({api, stream, info: before}: Bucket, stored: number): Promise<void> {
+    if (!before || before.state.messages === 0 || before.config.mirror) return
+    const {state} = await streamInfo(api, stream)
+    const replaced = minus(plus(before.state.messages, stored), state.messages)
+    if (replaced > 0) this.reportDeletion(`Replaced ${counted(replaced, 'earlier revision')}`)
   }
 }
 

@@ -5,6 +5,7 @@ import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
 import {renderKvInfo} from '../../lib/kv/config.ts'
 
 export default class KvInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show a bucket's configuration and state"
   static override aliases = ['kv:view', 'kv:status']
   static override examples = ['<%= config.bin %> <%= command.id %> CONFIG']

@@ -9,6 +9,7 @@ import {renderKeys, writeKeys} from '../../lib/kv/render.ts'
 import {styled} from '../../lib/output/gate.ts'
 
 export default class KvLs extends NatsCommand<EntryRecord> {
+  readonly impact = 'reads'
   static override summary = 'List buckets, or the keys of a bucket'
   static override aliases = ['kv:list']
   static override description =

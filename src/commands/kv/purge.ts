@@ -1,14 +1,18 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {confirmation, examples} from '../../lib/flags.ts'
+import type {Integer} from '../../lib/integers.ts'
+import {ifPermitted} from '../../lib/jetstream/api.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
+import type {LossFlags} from '../../lib/jetstream/loss/announcement.ts'
 import {isPattern, patternArg, ttl} from '../../lib/kv/entry.ts'
 import {checkHasValue} from '../../lib/kv/read.ts'
-import {countMatching, purgeKey, purgeMatching} from '../../lib/kv/write.ts'
+import {countMatching, purgeKey, purgeMatching, refuseMirror} from '../../lib/kv/write.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class KvPurge extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete a key and its history'
   static override description =
     'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers.'
@@ -23,29 +27,42 @@ export default class KvPurge extends NatsCommand {
     const all = isPattern(key)
     if (all && flags.ttl) throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    const hasValue = !all && (await checkHasValue(bucket, key, this.notice))
-    if (flags['dry-run']) {
-      const result = {bucket: bucket.name, key}
-      if (!all) return this.preview(`purge key ${bucket.name} > ${key} and its history`, result)
-      const purged = await countMatching(bucket, key)
-      return this.preview(
-        `purge ${counted(purged, 'revision')} of keys that match ${key}`,
-        {...result, purged},
-        purged > 0,
-      )
-    }
-    const question = all
-      ? `Purge all keys of bucket ${bucket.name} that match ${key}?`
-      : `Purge key ${bucket.name} > ${key}?`
-    await this.confirm(question, flags)
+    return all ? this.purgeAll(bucket, key, flags) : this.purgeOne(bucket, key, flags)
+  }
 
-    if (!all) {
-      const revision = await purgeKey(bucket, key, flags)
-      if (hasValue) this.notice(`Purged key ${bucket.name} > ${key} and its history`)
-      return {bucket: bucket.name, key, revision}
+  private async purgeOne(bucket: Bucket, key: string, flags: LossFlags & {ttl?: Integer}) {
+    const hasValue = await checkHasValue(bucket, key, this.notice)
+    const revisions = await ifPermitted(countMatching(bucket, key))
+    const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
+    const purged = `key ${bucket.name} > ${key} and its history${count}`
+    const result = {bucket: bucket.name, key}
+    if (flags['dry-run']) return this.preview(`purge ${purged}`, result)
+    const question = `Purge key ${bucket.name} > ${key}?`
+    const announcement = await this.confirmChange(
+      {effect: `purge ${purged}`, question, streams: [bucket.stream]},
+      flags,
+    )
+
+    const revision = await purgeKey(bucket, key, flags, announcement)
+
+    if (hasValue || revisions) this.reportDeletion(`Purged ${purged}`)
+    return {...result, revision}
+  }
+
+  private async purgeAll(bucket: Bucket, key: string, flags: LossFlags) {
+    refuseMirror(bucket)
+    const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
+    if (flags['dry-run']) {
+      const purged = await countMatching(bucket, key)
+      return this.preview(`purge ${describe(purged)}`, {bucket: bucket.name, key, purged}, purged > 0)
     }
-    const purged = await purgeMatching(bucket, key)
-    this.notice(`Purged ${counted(purged, 'revision')} of keys that match ${key}`)
+    const effect = `purge all keys of bucket ${bucket.name} that match ${key}`
+    const question = `Purge all keys of bucket ${bucket.name} that match ${key}?`
+    const announcement = await this.confirmChange({effect, question, streams: [bucket.stream]}, flags)
+
+    const purged = await purgeMatching(bucket, key, announcement)
+
+    this.reportDeletion(`Purged ${describe(purged)}`)
     return {bucket: bucket.name, key, purged}
   }
 }

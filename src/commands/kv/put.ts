@@ -7,6 +7,7 @@ import {encodeValue, putValue, readValue} from '../../lib/kv/write.ts'
 import {encodeFlags} from '../../lib/message/composer.ts'
 
 export default class KvPut extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Set a value'
   static override description = TTL_NOTE
   static override examples = examples('CONFIG app.theme dark', 'CONFIG app.order < order.json')

@@ -10,6 +10,7 @@ import {readHistory} from '../../lib/kv/scan.ts'
 import {putValue} from '../../lib/kv/write.ts'
 
 export default class KvRevert extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Restore an earlier value'
   static override description = `If the key changes in the meantime, nothing is written and the exit code is 8.
 

@@ -7,6 +7,7 @@ import {encodeValue, putValue, readValue} from '../../lib/kv/write.ts'
 import {encodeFlags} from '../../lib/message/composer.ts'
 
 export default class KvUpdate extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Update a key if its revision matches'
   static override description =
     `If the key has another revision, the exit code is 8 and the error shows the current one. Use revision 0 for a key that was never set.

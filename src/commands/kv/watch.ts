@@ -9,6 +9,7 @@ import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
 import {watchKeys} from '../../lib/kv/render.ts'
 
 export default class KvWatch extends NatsCommand<EntryRecord> {
+  readonly impact = 'reads'
   static override summary = 'Watch a bucket for changes'
   static override description =
     'Shows current values first, then every change until interrupted, also across server restarts. If the server deletes a key, the reason is shown: MaxAge for an expired one.'

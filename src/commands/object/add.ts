@@ -3,10 +3,12 @@ import {examples} from '../../lib/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, newBucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/jetstream/bucket/kind.ts'
+import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {newObjectConfig} from '../../lib/object/config.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create an object store'
   static override description =
     'An existing bucket with the same configuration is left unchanged. With a different configuration the exit code is 8.'
@@ -20,8 +22,11 @@ export default class ObjectAdd extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(ObjectAdd)
     const config = newObjectConfig(args.bucket, flags)
+    const api = await this.jetstream()
+    const forecasts = [await forecastNewStream(api, config)]
+    const announcement = await this.announceLoss({effect: `create bucket ${args.bucket}`, forecasts}, {})
 
-    const info = await createBucket(await this.jetstream(), OBJECT, config)
+    const info = await createBucket(api, OBJECT, config, announcement)
 
     this.log(renderObjectStoreInfo(info))
     return {bucket: args.bucket, ...info}

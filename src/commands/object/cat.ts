@@ -6,6 +6,7 @@ import {findObject, type ObjectMeta} from '../../lib/object/meta.ts'
 import {readObject, type Sink, writeOutput} from '../../lib/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
+  readonly impact = 'reads'
   static override summary = 'Print objects to stdout'
   static override description =
     `Each object is verified after it is printed. Exit code 9 means that the output is damaged. With --json only the metadata of each verified object is printed.`

@@ -11,7 +11,9 @@ import {
   removalFlags,
   removeBucket,
   removedBucket,
+  streamOf,
 } from '../../lib/jetstream/bucket/kind.ts'
+import type {Announcement, LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {checkDeletable, describeContent} from '../../lib/jetstream/remove.ts'
 import {removeMarkers, removeObject} from '../../lib/object/commit.ts'
 import {ABANDONED, findOrphans, readContents, refuseBroken, removeOrphans} from '../../lib/object/contents.ts'
@@ -21,6 +23,7 @@ import {bytes, counted, goDuration} from '../../lib/output/human.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class ObjectDel extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete an object or an object store'
   static override description =
     `Deleting an object leaves a small marker, which watchers see. --markers removes the markers of all deleted objects to free space.
@@ -65,34 +68,40 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
       const shown = await bucketForRemoval(api, OBJECT, bucket)
-      if (flags['dry-run'])
-        return this.preview(`delete bucket ${bucket}${describeContent(shown)}`, removedBucket(bucket, shown))
-      await this.confirmBucket(api, bucket, flags)
+      const effect = `delete bucket ${bucket}${describeContent(shown)}`
+      if (flags['dry-run']) return this.preview(effect, removedBucket(bucket, shown))
+      const question = flags.force ? undefined : await this.composeQuestion(api, bucket)
+      const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
-      const removed = await removeBucket(api, OBJECT, bucket, flags.force ? undefined : shown)
+      const removed = await removeBucket(api, OBJECT, bucket, flags.force ? undefined : shown, announcement)
 
-      this.notice(`Deleted bucket ${bucket}${describeContent(removed)}`)
+      this.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
       return removedBucket(bucket, removed)
     }
     return this.removeOne(bucket, args.file!, flags)
   }
 
-  private async confirmBucket(api: JetStreamApi, bucket: string, flags: {force?: boolean}): Promise<void> {
-    if (flags.force) return
+  private confirmIn(bucket: string, plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+    return this.confirmChange({...plan, streams: [streamOf(OBJECT, bucket)]}, flags)
+  }
+
+  private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {
     const contents = await ifPermitted(readContents(api, bucket, this.warn))
     const count = contents ? ` (${counted(contents.live.length, 'object')})` : ''
-    await this.confirm(`Delete bucket ${bucket} and all its files${count}?`, flags)
+    return `Delete bucket ${bucket} and all its files${count}?`
   }
 
   private async removeOne(bucket: string, name: string, flags: Given<typeof confirmation>) {
     const api = await this.jetstream()
     const before = await findMeta(api, bucket, name)
-    if (flags['dry-run']) return this.preview(`remove ${bucket} > ${name}`, {bucket, name, deleted: true})
-    await this.confirm(`Delete ${bytes(before.meta.size)} byte file ${bucket} > ${name}?`, flags)
+    const effect = `remove ${bucket} > ${name}`
+    if (flags['dry-run']) return this.preview(effect, {bucket, name, deleted: true})
+    const question = `Delete ${bytes(before.meta.size)} byte file ${bucket} > ${name}?`
+    const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
-    const {revision} = await removeObject(api, bucket, before)
+    const {revision} = await removeObject(api, bucket, before, announcement)
 
-    this.log(`Removed ${bucket} > ${name}`)
+    this.logDeletion(`Removed ${bucket} > ${name}`)
     // A user who may delete objects is not always permitted to read the state of the bucket.
     const info = this.jsonOutput ? undefined : await bucketInfo(api, OBJECT, bucket).catch(() => undefined)
     if (info) this.log(renderObjectStoreInfo(info))
@@ -102,17 +111,14 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   private async removeMarkers(bucket: string, flags: Given<typeof confirmation>) {
     const api = await this.jetstream()
     const {deleted} = await readContents(api, bucket, this.warn)
-    if (flags['dry-run'])
-      return this.preview(
-        `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`,
-        {bucket, markers: deleted.length},
-        deleted.length > 0,
-      )
-    await this.confirm(`Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`, flags)
+    const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
+    if (flags['dry-run']) return this.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
+    const question = `Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`
+    const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
-    const removed = await removeMarkers(api, bucket, deleted)
+    const removed = await removeMarkers(api, bucket, deleted, announcement)
 
-    this.notice(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
+    this.reportDeletion(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
     return {bucket, markers: removed}
   }
 
@@ -132,11 +138,15 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     }
     const chunks = `orphaned chunks of bucket ${bucket}: ${orphanedChunks(abandoned)}`
     if (flags['dry-run']) return this.preview(`remove ${chunks}`, {bucket, orphans: abandoned})
-    await this.confirm(`Remove ${chunks}?`, flags)
+    const announcement = await this.confirmIn(
+      bucket,
+      {effect: `remove ${chunks}`, question: `Remove ${chunks}?`},
+      flags,
+    )
 
-    const removed = await removeOrphans(api, bucket, abandoned, this.warn)
+    const removed = await removeOrphans(api, bucket, abandoned, announcement, this.warn)
 
-    this.notice(`Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`)
+    this.reportDeletion(`Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`)
     return {bucket, orphans: removed}
   }
 }

@@ -1,11 +1,12 @@
 import {confirmation} from '../../lib/flags.ts'
-import {applyBucketOptions} from '../../lib/jetstream/bucket/config.ts'
+import {applyBucketOptions, updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, bucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'
 import {BucketEditCommand} from '../../lib/manifest/edit-command.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectEdit extends BucketEditCommand {
+  readonly impact = 'deletes'
   static override summary = "Edit an object store's configuration"
   static override description =
     'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
@@ -17,8 +18,10 @@ export default class ObjectEdit extends BucketEditCommand {
     const {args, flags} = await this.parse(ObjectEdit)
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, args.bucket)
+    const config = applyBucketOptions(before.config, flags)
+    const announcement = await this.announceEdit(api, before, config, flags)
 
-    const info = await this.edit(api, before, applyBucketOptions(before.config, flags), flags)
+    const info = await updateBucket(api, before, config, announcement)
 
     this.log(renderObjectStoreInfo(info))
     return {bucket: args.bucket, ...info}

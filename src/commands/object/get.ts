@@ -10,6 +10,7 @@ import {Progress} from '../../lib/output/progress.ts'
 import {removeAbandoned} from '../../lib/partial-file.ts'
 
 export default class ObjectGet extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Download an object'
   static override description =
     `An existing file is replaced only when the object is complete and verified. The file gets the modification time of the uploaded file, if it is known.

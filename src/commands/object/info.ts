@@ -9,6 +9,7 @@ import {findMeta} from '../../lib/object/meta.ts'
 import {renderObject, renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an object or an object store'
   static override aliases = ['object:show', 'object:i']
   static override examples = examples('FILES', 'FILES report.pdf')

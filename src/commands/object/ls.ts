@@ -8,6 +8,7 @@ import {renderContents} from '../../lib/object/render.ts'
 import {styled} from '../../lib/output/gate.ts'
 
 export default class ObjectLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List object stores, or the objects in one'
   static override aliases = ['object:list']
   static override examples = examples('', 'FILES --names')

@@ -2,16 +2,20 @@ import {NatsCommand} from '../../lib/command.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {Args, bytes, filterFlag, force, header, metadataMap, repeatable, text} from '../../lib/flags.ts'
 import {bucketArg, progress} from '../../lib/jetstream/bucket/flags.ts'
+import {OBJECT, streamOf} from '../../lib/jetstream/bucket/kind.ts'
+import type {LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {type HeaderList, parseHeaders} from '../../lib/message/headers.ts'
 import {openStdin, readsStdin} from '../../lib/message/stdin.ts'
 import {checkObjectName, findStored, nameOfFile} from '../../lib/object/meta.ts'
 import {checkChunkSize, putObject} from '../../lib/object/put.ts'
 import {renderObject} from '../../lib/object/render.ts'
 import {openSource, pipeSource, type Source} from '../../lib/object/source.ts'
+import {bytes as formatBytes} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
 
 export default class ObjectPut extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Upload a file'
   static override description = `The object is named after the path as typed. Without FILE, or with -, stdin is stored.
 
@@ -46,17 +50,23 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const api = await this.jetstream()
       const chunkSize = checkChunkSize(api, flags['chunk-size'])
       const before = await findStored(api, bucket, name)
-      if (before?.meta && !before.meta.deleted && !flags.force) {
-        if (isInputTerminal()) this.log(`${renderObject({...before, meta: before.meta})}\n`)
-        await this.confirm(`Replace existing file ${bucket} > ${name}?`, flags)
+      const old = before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
+      if (old && !flags.force && isInputTerminal()) this.log(`${renderObject(old)}\n`)
+      const plan: LossPlan = {
+        effect: `store ${bucket} > ${name}`,
+        question: `Replace existing file ${bucket} > ${name}?`,
+        streams: [streamOf(OBJECT, bucket)],
+        asks: old && 'always',
       }
+      const announcement = await this.announceLoss(plan, flags)
 
       const bar = flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
       const object = {bucket, name, description, headers, metadata, chunkSize, before}
       const {warn, interrupt: signal} = this
-      const hooks = {signal, warn, progress: (stored: number) => bar?.update(stored)}
+      const hooks = {announcement, signal, warn, progress: (stored: number) => bar?.update(stored)}
       const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
 
+      if (old) this.reportDeletion(`Replaced ${bucket} > ${name} (${formatBytes(old.meta.size)})`)
       this.log(`\n${renderObject(stored)}`)
       return {...stored.meta, revision: stored.revision}
     } finally {

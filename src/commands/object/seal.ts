@@ -6,6 +6,7 @@ import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectSeal extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Make an object store read-only'
   static override description = 'Sealing cannot be undone. The server removes the TTL of the bucket.'
   static override examples = ['<%= config.bin %> <%= command.id %> FILES --force']
@@ -17,9 +18,11 @@ export default class ObjectSeal extends NatsCommand {
     const {bucket} = args
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, bucket)
-    await this.confirm(`Really seal Bucket ${bucket}, sealed buckets can not be unsealed or modified`, flags)
+    const question = `Really seal Bucket ${bucket}, sealed buckets can not be unsealed or modified`
+    const streams = [before.config.name]
+    const announcement = await this.confirmChange({effect: `seal Bucket ${bucket}`, question, streams}, flags)
 
-    const info = await updateBucket(api, before, {...before.config, sealed: true})
+    const info = await updateBucket(api, before, {...before.config, sealed: true}, announcement)
 
     this.log(`${bucket} has been sealed`)
     this.log(renderObjectStoreInfo(info))

@@ -3,6 +3,8 @@ import {NatsCommand} from '../../lib/command.ts'
 import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/errors.ts'
 import {Args, examples, Flags, force} from '../../lib/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
+import {OBJECT, streamOf} from '../../lib/jetstream/bucket/kind.ts'
+import type {LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {readContents, refuseBroken} from '../../lib/object/contents.ts'
 import {
   type Action,
@@ -20,6 +22,8 @@ import {isInputTerminal} from '../../lib/output/terminal.ts'
 export default class ObjectSync extends NatsCommand<
   Pick<Action, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}
 > {
+  readonly impact = 'writes'
+  override readonly impactOfFlags = {down: 'reads', delete: 'deletes'} as const
   static override summary = 'Synchronize a folder and an object store'
   static override description =
     `Uploads the files of DIR, or downloads the objects with --down. Objects are named after the paths relative to DIR. Files with the same size and digest are skipped.
@@ -52,7 +56,8 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       ? await planDownload(api, folder, files, objects, {deleting})
       : await planUpload(files, objects, {deleting})
 
-    if (!isDry) await this.confirmDeletions(plan, down ? ['file', folder] : ['object', `bucket ${bucket}`], flags)
+    const noun = down ? 'file' : 'object'
+    const place = down ? folder : `bucket ${bucket}`
 
     const done: Action[] = []
     let failed = 0
@@ -68,8 +73,16 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         this.warn(`Failed: ${what} ${name}: ${problem}`)
       }
     }
-    if (isDry) for (const action of plan.actions) report(action, action.problem)
-    else await carryOut(api, {folder, bucket}, plan.actions, {signal, warn, done: report})
+    if (isDry) {
+      for (const action of plan.actions) report(action, action.problem)
+    } else {
+      const question = this.listDeletions(plan, noun, place, flags)
+      const change = {effect: `synchronize ${place}`, streams: [streamOf(OBJECT, bucket)], ...question}
+      const announcement = await this.announceLoss(change, flags)
+      await carryOut(api, {folder, bucket}, plan.actions, {announcement, signal, warn, done: report})
+      const deleted = done.filter(({action}) => action === 'delete').length
+      if (deleted > 0) this.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
+    }
 
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
     if (failed > 0) throw new CliError(`${failed} of ${plan.actions.length} failed`, {exitCode: ExitCode.Partial})
@@ -77,25 +90,24 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
   }
 
   /**
-   * Shows what will be deleted, and asks. Without a terminal, it only refuses to delete everything, because scripts for
-   * earlier versions do not pass --force.
+   * Shows what will be deleted, and returns the question about it. Without a terminal, it only refuses to delete
+   * everything, because scripts for earlier versions do not pass --force.
    */
-  private async confirmDeletions(
+  private listDeletions(
     {actions, unchanged}: SyncPlan,
-    [noun, place]: [noun: string, place: string],
-    flags: {force: boolean},
-  ): Promise<void> {
+    noun: string,
+    place: string,
+    flags: LossFlags,
+  ): Pick<LossPlan, 'question' | 'asks'> {
     const deletions = actions.filter(({action}) => action === 'delete')
-    if (deletions.length === 0 || flags.force) return
+    if (deletions.length === 0 || flags.force) return {}
 
-    const isEverything = unchanged + actions.length === deletions.length
     if (isInputTerminal()) {
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
       this.announce(shortList(lines).join('\n'), flags)
-    } else if (!isEverything) return
-    const question = isEverything
-      ? `Delete everything in ${place}, as the other side is empty?`
-      : `Delete ${counted(deletions.length, noun)} in ${place}?`
-    await this.confirm(question, flags)
+    }
+    const isEverything = unchanged + actions.length === deletions.length
+    if (isEverything) return {question: `Delete everything in ${place}, as the other side is empty?`, asks: 'always'}
+    return {question: `Delete ${counted(deletions.length, noun)} in ${place}?`, asks: 'on a terminal'}
   }
 }

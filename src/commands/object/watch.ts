@@ -8,6 +8,7 @@ import type {ObjectMeta, Stored} from '../../lib/object/meta.ts'
 import {describeContent} from '../../lib/object/render.ts'
 
 export default class ObjectWatch extends NatsCommand<ObjectMeta & {revision: Integer; time: string}> {
+  readonly impact = 'reads'
   static override summary = 'Watch an object store for changes'
   static override description =
     'Shows existing objects first, then every change until interrupted, also across server restarts.'

@@ -3,6 +3,7 @@ import {renderTable} from '../../lib/output/table.ts'
 import {allPlugins} from '../../lib/plugins/find.ts'
 
 export default class PluginsLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List plugins'
   static override aliases = ['plugins:list']
   static override examples = ['<%= config.bin %> <%= command.id %>']

@@ -7,6 +7,7 @@ import {locate, nameFault, registrationFile} from '../../lib/plugins/find.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRegister extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Register a program as a plugin'
   static override description = `A program called nats-NAME in PATH is available as \`nats NAME\` without registration.
 

@@ -6,6 +6,7 @@ import {allPlugins, registrationFile} from '../../lib/plugins/find.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRm extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Unregister a plugin'
   static override description = 'The program itself is kept.'
   static override examples = ['<%= config.bin %> <%= command.id %> old --force']

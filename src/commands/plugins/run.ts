@@ -6,6 +6,7 @@ import {allPlugins} from '../../lib/plugins/find.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRun extends RunsPlugin {
+  readonly impact = 'writes'
   static override summary = 'Run a plugin, even if a command has its name'
   static override description =
     'Everything after the name is passed to the plugin. Flags of nats, such as --context, go before the name.'

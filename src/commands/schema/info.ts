@@ -6,6 +6,7 @@ import {findType, schemaOf, suggestType} from '../../lib/schema/types.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class SchemaInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a JSON Schema'
   static override description =
     'The schemas use draft 2020-12, have no external references, and describe servers up to 2.15.'

@@ -12,6 +12,7 @@ import {findType} from '../../lib/schema/types.ts'
 import {faultsOf, notValid, renderFaults} from '../../lib/schema/validate.ts'
 
 export default class SchemaRequest extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Send a request and validate the response'
   static override description =
     'The type is taken from the response or --schema. Each error is reported with its path, and the exit code is 1 if there are any.'

@@ -3,6 +3,7 @@ import {Args, readPattern} from '../../lib/flags.ts'
 import {messageTypes} from '../../lib/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List the available JSON Schemas'
   static override aliases = ['schema:find', 'schema:list', 'schema:ls']
   static override examples = ['<%= config.bin %> <%= command.id %> advisory', '<%= config.bin %> <%= command.id %>']

@@ -6,6 +6,7 @@ import {findType} from '../../lib/schema/types.ts'
 import {faultsOf, notValid, renderFaults} from '../../lib/schema/validate.ts'
 
 export default class SchemaValidate extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Validate a JSON document against a schema'
   static override description =
     'Reports each error with its path; for documents larger than 1 MiB only the first. The exit code is 1 if there are any.'

@@ -28,6 +28,7 @@ const counters = ({state}: Replica) =>
     : ''
 
 export default class ServerConsumerCheck extends ReplicaCheck {
+  readonly impact = 'reads'
   static override summary = 'Compare the replicas of consumers'
   static override description =
     'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being delivered.'

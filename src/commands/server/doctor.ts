@@ -11,6 +11,7 @@ const EXIT_CODES = {warning: 1, critical: 2}
 const checkNames = Flags.custom<CheckName>({helpValue: 'NAME', options: NAMES, multiple: true, multipleNonGreedy: true})
 
 export default class ServerDoctor extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Diagnose problems on all servers'
   static override description =
     'Shows each problem with the affected servers, streams, consumers or accounts, and a command that shows details. Critical ' +

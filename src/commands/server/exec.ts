@@ -4,6 +4,7 @@ import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-serve
 import {runCommand} from '../../lib/output/programs.ts'
 
 export default class ServerExec extends LaunchCommand {
+  readonly impact = 'writes'
   static override summary = 'Run a command with a temporary server'
   static override description =
     'Starts a server on a free port, runs the command with NATS_URL set to its URL, and stops the server afterwards. The exit ' +

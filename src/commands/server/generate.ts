@@ -19,6 +19,7 @@ const port = valueFlag('PORT', 'a port for clients; give a number from 1 to 6000
 export default class ServerGenerate extends NatsCommand {
   static override aliases = ['server:gen']
 
+  readonly impact = 'writes'
   static override summary = 'Generate server configuration files'
   static override description =
     'Writes a configuration for each server with new users and passwords to the folder TARGET, and the contexts app.json, for ' +

@@ -16,6 +16,7 @@ const STATISTICS = {
 }
 
 export default class ServerGraph extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Plot a server's load"
   static override examples = examples('n1', 'n1 --jetstream')
   static override args = {server: Args.string({description: 'Name or id of the server (default: the only one)'})}

@@ -8,6 +8,7 @@ import {answersOf, byNameOrId, type Selection} from '../../lib/system/servers.ts
 import type {Varz} from '../../messages/monitoring.ts'
 
 export default class ServerInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show a server's configuration and state"
   static override aliases = ['server:i']
   static override examples = examples('', 'n1 --json')

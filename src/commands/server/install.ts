@@ -7,6 +7,7 @@ import {installServer} from '../../lib/local-server/install.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class ServerInstall extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Install nats-server'
   static override description =
     'Installs a release for `server run` and `server exec` after verifying its SHA-256 checksum. If the releases are ' +

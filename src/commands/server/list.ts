@@ -17,6 +17,7 @@ import {archive, selected, selection} from '../../lib/system/flags.ts'
 import {complete} from '../../lib/system/servers.ts'
 
 export default class ServerList extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List servers'
   static override aliases = ['server:ls']
   static override examples = examples('', '3 --sort conns', '--cluster C1 --csv > servers.csv')

@@ -1,9 +1,9 @@
-import {subjectMapping} from '../../lib/auth/subject-mapping.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
 import {Args} from '../../lib/flags.ts'
 import {openStdin, readLines} from '../../lib/message/stdin.ts'
 import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/message/subject.ts'
+import {subjectMapping} from '../../lib/message/subject-mapping.ts'
 import {askText} from '../../lib/output/ask.ts'
 import {number} from '../../lib/output/human.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
@@ -12,6 +12,7 @@ import {quote} from '../../lib/secrets.ts'
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']
 
+  readonly impact = 'reads'
   static override summary = 'Test a subject mapping'
   static override description =
     'Prints the result of a mapping, without a server. Supported functions: wildcard, partition, split, splitfromleft, ' +

@@ -12,6 +12,7 @@ const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (tex
 export default class ServerPasswd extends NatsCommand {
   static override aliases = ['server:mkpasswd', 'server:pass', 'server:password']
 
+  readonly impact = 'reads'
   static override summary = 'Hash a password for a server configuration'
   static override description =
     'Prints a bcrypt hash, which replaces the password of a user in the configuration file. Without --pass and PASSWORD it ' +

@@ -14,6 +14,7 @@ const ROUND_MS = 1000
 const NAME_WIDTH = 60
 
 export default class ServerPing extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Ping all servers'
   static override description =
     'Measures the round trip time to all servers, through the connected one. --count repeats this every second and reports lost responses. Exit code 9 means that a server stopped responding, or that there are fewer servers than expected.'

@@ -20,6 +20,7 @@ const GRACE_MS = MAX_STOP_MS + 2000
 export default class ServerRun extends LaunchCommand<
   {url: string; servers: ReturnType<typeof serverRecord>[]; binary: string} & Partial<SavedContexts>
 > {
+  readonly impact = 'writes'
   static override summary = 'Run a local server or cluster'
   static override description =
     'Runs until interrupted. It prints the URL when clients can connect, in a cluster when streams with replicas can be ' +

@@ -13,6 +13,7 @@ const COMPARED = {
 }
 
 export default class ServerStreamCheck extends ReplicaCheck {
+  readonly impact = 'reads'
   static override summary = 'Compare the replicas of streams'
   static override description =
     'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being stored.'

@@ -12,6 +12,7 @@ import {
 import {complete, Services} from '../../lib/service/services.ts'
 
 export default class ServiceInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a service and its endpoints'
   static override aliases = ['service:i']
   static override examples = examples('orders', 'orders --endpoint "^new" --json')

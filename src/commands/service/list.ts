@@ -5,6 +5,7 @@ import {renderInstances} from '../../lib/service/info.ts'
 import {complete, Services} from '../../lib/service/services.ts'
 
 export default class ServiceList extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List services'
   static override aliases = ['service:ls', 'service:l']
   static override examples = examples('', 'orders --json')

@@ -7,6 +7,7 @@ import {complete, type Info, Services} from '../../lib/service/services.ts'
 const LABEL_WIDTH = 50
 
 export default class ServicePing extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Ping service instances'
   static override examples = examples('', 'orders')
   static override args = {service: Args.string({description: 'Only the instances of this service'})}

@@ -4,6 +4,7 @@ import {RequestCommand, requestFlags} from '../../lib/request/command.ts'
 import {errorOf, findEndpoint, Services} from '../../lib/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
+  readonly impact = 'writes'
   static override summary = 'Send a request to a service'
   static override aliases = ['service:req']
   static override description =

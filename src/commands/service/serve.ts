@@ -8,6 +8,7 @@ import {compileAnswer, MAX_COMMANDS} from '../../lib/service/responder.ts'
 import {checkServiceName, serve} from '../../lib/service/serve.ts'
 
 export default class ServiceServe extends NatsCommand<MessageRecord> {
+  readonly impact = 'writes'
   static override summary = 'Run a simple service'
   static override description =
     `Replies with a text, the output of a command, or the request itself. Each endpoint listens on NAME.ENDPOINT. Templates work as in \`nats reply\`: {{1}} is the name of the endpoint, {{Request}} the body of the request.

@@ -4,6 +4,7 @@ import {instanceArgs, instanceFlags, instancesOf, renderStats} from '../../lib/s
 import {complete, Services} from '../../lib/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show service statistics'
   static override examples = examples('orders', 'orders --json | jq ".[].endpoints[].num_errors"')
   static override args = instanceArgs

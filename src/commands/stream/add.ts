@@ -2,11 +2,12 @@ import {NatsCommand} from '../../lib/command.ts'
 import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
 import {writeOwnFile} from '../../lib/files.ts'
-import {Args, examples, Flags, ignoredAll, text} from '../../lib/flags.ts'
+import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import {newStream, STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
+import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {type StreamConfig, streamInfo} from '../../lib/jetstream/streams.ts'
@@ -23,6 +24,7 @@ import {askStream} from '../../lib/stream/config/questions.ts'
 import {renderStreamInfo} from '../../lib/stream/info.ts'
 
 export default class StreamAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a stream'
   static override description =
     'In a terminal it prompts for missing settings and then prints the equivalent command; --defaults uses the defaults instead. --config reads a file; flags override it.'
@@ -40,8 +42,9 @@ export default class StreamAdd extends NatsCommand {
     defaults: Flags.boolean({summary: 'Use defaults for missing settings instead of prompting'}),
     output: text('FILE', 'Write the configuration to a file instead of creating the stream'),
     validate: Flags.boolean({summary: 'Validate and print the configuration instead of creating the stream'}),
+    ...lossFlags,
   }
-  static override contradictions = [contradictions]
+  static override contradictions = [contradictions, {'dry-run': ['output']}]
 
   async run() {
     const {args, flags} = await this.parse(StreamAdd)
@@ -70,11 +73,14 @@ export default class StreamAdd extends NatsCommand {
       return draft
     }
     const api = await this.jetstream()
+    const forecasts = [await forecastNewStream(api, config)]
+    const announcement = await this.announceLoss({effect: `create Stream ${config.name}`, forecasts}, flags)
+
     const createOptions = {
       chooseLimit: flags.defaults && flags['max-bytes'] === undefined,
       requestWindow: !file && flags['dupe-window'] === undefined,
     }
-    const info = await withFile(api, file, STREAM_FIELDS, () => createStream(api, config, createOptions))
+    const info = await withFile(api, file, STREAM_FIELDS, () => createStream(api, config, announcement, createOptions))
 
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))

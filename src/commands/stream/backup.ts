@@ -7,6 +7,7 @@ import {Progress} from '../../lib/output/progress.ts'
 import {renderSaved, saveStream} from '../../lib/stream/backup/save.ts'
 
 export default class StreamBackup extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Back up a stream'
   static override description =
     `Backs up the configuration, messages and consumers into two files: backup.json and stream.tar.s2. An existing backup in the folder is replaced only once the new one is complete. To back up all streams, use \`account backup\`.

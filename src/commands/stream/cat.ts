@@ -15,6 +15,7 @@ import {
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
 export default class StreamCat extends NatsCommand<StoredRecord> {
+  readonly impact = 'reads'
   static override summary = 'Print messages to stdout'
   static override description =
     `Stops at the last message present when the command started, unless --follow is given. Server restarts and leader changes cause no lost or repeated messages.

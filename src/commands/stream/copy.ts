@@ -1,9 +1,10 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {UsageError} from '../../lib/errors.ts'
-import {Args} from '../../lib/flags.ts'
+import {Args, lossFlags} from '../../lib/flags.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
+import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {all} from '../../lib/jetstream/pick.ts'
@@ -12,6 +13,7 @@ import {buildStream, contradictions, newStreamFlags} from '../../lib/stream/conf
 import {renderStreamInfo} from '../../lib/stream/info.ts'
 
 export default class StreamCopy extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = "Copy a stream's configuration"
   static override description =
     'Messages and consumers are not copied. Two streams cannot store the same subjects, so pass --subjects.'
@@ -21,7 +23,7 @@ export default class StreamCopy extends NatsCommand {
     source: Args.string({required: true, description: 'Stream to copy'}),
     destination: Args.string({required: true, description: 'Name of the new stream'}),
   }
-  static override flags = {all, ...newStreamFlags}
+  static override flags = {all, ...newStreamFlags, ...lossFlags}
   static override contradictions = [contradictions]
 
   async run() {
@@ -33,8 +35,10 @@ export default class StreamCopy extends NatsCommand {
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS)
+    const forecasts = [await forecastNewStream(api, config)]
+    const announcement = await this.announceLoss({effect: `create Stream ${config.name}`, forecasts}, flags)
 
-    const info = await createStream(api, config)
+    const info = await createStream(api, config, announcement)
 
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))

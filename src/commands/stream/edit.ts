@@ -10,15 +10,16 @@ import {
   wantsEditor,
 } from '../../lib/jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
+import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {updateStream} from '../../lib/jetstream/make-stream.ts'
 import {all, streamArg} from '../../lib/jetstream/pick.ts'
 import {pickStreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
-import {planEdit} from '../../lib/manifest/edit.ts'
 import {aboutField, buildStream, contradictions, removalFlags, streamFlags} from '../../lib/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/stream/info.ts'
 import {namesOfGiven} from '../../lib/usage.ts'
 
 export default class StreamEdit extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Edit a stream'
   static override description = changeDescription('name, retention policy and storage of the stream')
   static override aliases = ['stream:update']
@@ -34,19 +35,21 @@ export default class StreamEdit extends NatsCommand {
     const named = args.stream ?? (file?.config.name as string | undefined)
     const present = await pickStreamInfo(api, named, {all: flags.all})
     const {config: before} = present
+    const title = `Stream ${before.name}`
 
     const info = await changeConfig(
       api,
       {
-        title: `Stream ${before.name}`,
+        title,
         before,
         fields: STREAM_FIELDS,
         identity: STREAM,
         about: aboutField,
-        plan: (config) => planEdit(api, {stream: before.name}, before, config),
+        forecast: (after) =>
+          forecastLoss(api, title, {kind: 'stream', stream: before.name, action: 'update', before, after}),
         build: (config) => buildStream(config, flags),
-        update: async (config) => {
-          await updateStream(api, before, config)
+        update: async (config, announcement) => {
+          await updateStream(api, before, config, announcement)
           // The answer to an update lacks the cluster and the number of subjects.
           return streamInfo(api, before.name)
         },
@@ -56,7 +59,7 @@ export default class StreamEdit extends NatsCommand {
         announce: (text) => this.announce(text, flags),
         warn: this.warn,
         notice: this.notice,
-        confirm: (question) => this.confirm(question, flags),
+        confirm: (plan) => this.confirmChange(plan, flags),
       },
     )
     if (!info) return flags['dry-run'] ? {differences: []} : present

@@ -6,6 +6,7 @@ import {findFlags, findStreams} from '../../lib/stream/find.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
 
 export default class StreamFind extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Find streams by state or configuration'
   static override description =
     'Lists streams that match all filters, including those of key-value buckets and object stores. --invert inverts each filter.'

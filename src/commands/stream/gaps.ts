@@ -18,6 +18,7 @@ const MAX_LISTED = 100_000
 type Gap = [first: Integer, last: Integer]
 
 export default class StreamGaps extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show deleted messages'
   static override description =
     'With more than 100,000 deleted messages the whole stream must be read, after asking for confirmation.'

@@ -8,6 +8,7 @@ import {Translation} from '../../lib/message/program.ts'
 import {renderItem} from '../../lib/stream/messages.ts'
 
 export default class StreamGet extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Get a message'
   static override examples = examples(
     'ORDERS 1',

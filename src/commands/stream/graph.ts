@@ -5,6 +5,7 @@ import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
 
 export default class StreamGraph extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Plot a stream's activity"
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
   static override args = {stream: streamArg}

@@ -20,6 +20,7 @@ import type {Receiver} from '../../lib/wire/receiver.ts'
 const PLACES: Place[] = ['body', 'headers', 'subject']
 
 export default class StreamGrep extends NatsCommand<StoredRecord> {
+  readonly impact = 'reads'
   static override summary = 'Search messages'
   static override description =
     `PATTERN is a JavaScript regular expression. By default only bodies are searched; --in selects headers (as "Name: value") and subjects.

@@ -6,6 +6,7 @@ import {pickStreamInfo} from '../../lib/jetstream/streams.ts'
 import {renderStreamInfo, renderStreamState} from '../../lib/stream/info.ts'
 
 export default class StreamInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show a stream's configuration and state"
   static override aliases = ['stream:nfo', 'stream:i']
   static override examples = examples('ORDERS', 'ORDERS --json > orders.json')

@@ -8,6 +8,7 @@ import {styled} from '../../lib/output/gate.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
 
 export default class StreamLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List streams'
   static override description =
     'The table and JSON omit the streams of key-value buckets and object stores unless --all is given; --names always includes them.'

@@ -2,6 +2,9 @@ import {mapConcurrently} from '../../lib/concurrent.ts'
 import {confirmation, examples, sequence, text} from '../../lib/flags.ts'
 import {type Integer, plus} from '../../lib/integers.ts'
 import {explainFailure, type JetStreamApi} from '../../lib/jetstream/api.ts'
+import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
+import {countPurged} from '../../lib/jetstream/loss/purge.ts'
+import {type PurgeSelection, purgeStream} from '../../lib/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
 import {checkAsShown, checkDeletable} from '../../lib/jetstream/remove.ts'
 import {type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
@@ -10,15 +13,16 @@ import {counted} from '../../lib/output/human.ts'
 import {SeveralCommand, type Step} from '../../lib/several/command.ts'
 import {areStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {renderStreamState} from '../../lib/stream/info.ts'
-import {countPurged, type PurgeOptions, renderSelected} from '../../lib/stream/selected.ts'
+import {renderSelected} from '../../lib/stream/selected.ts'
 
 /** Number of streams whose messages are counted at the same time. */
 const CONCURRENCY = 4
 
-type Options = PurgeOptions & {force?: boolean}
+type Options = PurgeSelection & {force?: boolean}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
 export default class StreamPurge extends SeveralCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete messages, but keep the stream'
   static override description = `${PATTERNS} --subject, --seq and --keep apply to each stream.`
   static override examples = examples(
@@ -43,9 +47,11 @@ export default class StreamPurge extends SeveralCommand {
     refuseAll(words, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
+    const selection = {filter: flags.subject, seq: flags.seq, keep: flags.keep}
+    const options = {...selection, force: flags.force}
     const count = (info: StreamInfo) => {
       checkDeletable([info.config], 'deny_purge')
-      return countPurged(api, info, flags, this.warn)
+      return countPurged(api, info, selection, this.warn)
     }
 
     if (await areStreams(api, words)) {
@@ -53,41 +59,37 @@ export default class StreamPurge extends SeveralCommand {
       const counts = await mapConcurrently(streams, CONCURRENCY, count)
       const total = counts.reduce(plus, 0)
       const effect = `purge ${counted(total, 'message')} from ${counted(streams.length, 'stream')}`
-      const steps = streams.map((info, i) => this.purge(api, info, counts[i]!, flags))
-      return this.changeSeveral({table: renderSelected(streams, counts), effect, isChange: total > 0, steps}, flags)
+      const steps = streams.map((info, i) => this.purge(api, info, counts[i]!, options))
+      const table = renderSelected(streams, counts)
+      return this.changeSeveral(
+        {table, effect, streams: steps.map(({name}) => name), isChange: total > 0, steps},
+        flags,
+      )
     }
     const info = await streamInfo(api, await pickStream(api, words[0], pickOptions(flags)))
     // Counting can take long, and --force does not show the number.
     const expected = flags.force && !flags['dry-run'] ? 0 : await count(info)
     const effect = `purge ${counted(expected, 'message')} from ${info.config.name}`
-    const step = this.purge(api, info, expected, flags)
-    const run = async () => {
-      const result = await step.run()
+    const step = this.purge(api, info, expected, options)
+    const run = async (announcement: Announcement) => {
+      const result = await step.run(announcement)
       this.log(`\n${renderStreamState(result)}`)
       return result
     }
-    return this.changeOne(effect, {...step, run}, flags, expected > 0)
+    return this.changeOne({effect, streams: [step.name], isChange: expected > 0}, {...step, run}, flags)
   }
 
-  private purge(api: JetStreamApi, info: StreamInfo, expected: Integer, flags: Options): Step<Purged> {
+  private purge(api: JetStreamApi, info: StreamInfo, expected: Integer, {force, ...selection}: Options): Step<Purged> {
     const {name} = info.config
     return {
       name,
       expected: {...info, purged: expected},
-      run: async () => {
-        if (!flags.force) checkAsShown(info, await streamInfo(api, name))
-        const purged = await purge(api, name, flags)
-        this.log(`Purged ${counted(purged, 'message')} from ${name}`)
+      run: async (announcement) => {
+        if (!force) checkAsShown(info, await streamInfo(api, name))
+        const purged = await explainFailure('could not purge Stream', purgeStream(api, name, selection, announcement))
+        this.logDeletion(`Purged ${counted(purged, 'message')} from ${name}`)
         return {...(await streamInfo(api, name)), purged}
       },
     }
   }
-}
-
-/** Returns the number of deleted messages. */
-async function purge(api: JetStreamApi, stream: string, {subject, seq, keep}: PurgeOptions): Promise<Integer> {
-  // No message is below sequence 1, but the server treats 0 and 1 as no limit and would delete everything.
-  if (seq !== undefined && seq <= 1) return 0
-  const request = api.request<{purged?: Integer}>(`STREAM.PURGE.${stream}`, {filter: subject, seq, keep})
-  return (await explainFailure('could not purge Stream', request)).purged ?? 0
 }

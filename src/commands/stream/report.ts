@@ -12,6 +12,7 @@ import {shortList} from '../../lib/output/human.ts'
 import {renderReplication, renderReport, replicationsOf, sortStreams, toDot} from '../../lib/stream/report.ts'
 
 export default class StreamReport extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on all streams'
   static override examples = examples('', '--messages --leaders', '--dot streams.dot')
   static override flags = {

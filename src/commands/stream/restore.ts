@@ -1,12 +1,25 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, count, emptyIsNone, examples, Flags, filterFlag, ignoredAll, repeatable, text} from '../../lib/flags.ts'
+import {
+  Args,
+  count,
+  emptyIsNone,
+  examples,
+  Flags,
+  filterFlag,
+  ignoredAll,
+  lossFlags,
+  repeatable,
+  text,
+} from '../../lib/flags.ts'
 import {readConfigFile} from '../../lib/jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
+import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import type {Text} from '../../lib/output/gate.ts'
 import {readDescription} from '../../lib/stream/backup/folder.ts'
 import {checkAbsent, override, restoreWithProgress} from '../../lib/stream/backup/restore.ts'
 
 export default class StreamRestore extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Restore a stream from a backup'
   static override description =
     `The stream gets the name that it has in the backup; it must not exist yet. Messages keep their sequences and times.
@@ -25,6 +38,7 @@ A restore that cannot be completed (a damaged archive, a lost connection, an int
     cluster: filterFlag('CLUSTER', 'Place the stream in this cluster'),
     tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
     replicas: count({summary: 'Number of replicas of the stream'}),
+    ...lossFlags,
   }
 
   async run() {
@@ -37,9 +51,11 @@ A restore that cannot be completed (a damaged archive, a lost connection, an int
     const {name} = backup.config
     const api = await this.jetstream()
     await checkAbsent(api, name)
+    const forecasts = [await forecastNewStream(api, backup.config)]
+    const announcement = await this.announceLoss({effect: `restore Stream ${name}`, forecasts}, flags)
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    return restoreWithProgress(api, folder, backup, {log, notice, warn, signal, progress: flags.progress})
+    return restoreWithProgress(api, folder, backup, {log, notice, warn, signal, progress: flags.progress, announcement})
   }
 }

@@ -1,7 +1,9 @@
+import {mapConcurrently} from '../../lib/concurrent.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {confirmation, examples} from '../../lib/flags.ts'
 import type {Integer} from '../../lib/integers.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
+import {forecastDeletedStream} from '../../lib/jetstream/loss/forecast.ts'
 import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
 import {describeContent, infoForRemoval, removeStream} from '../../lib/jetstream/remove.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
@@ -9,9 +11,13 @@ import {SeveralCommand, type Step} from '../../lib/several/command.ts'
 import {areStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {describeStreams, renderSelected} from '../../lib/stream/selected.ts'
 
+/** Number of streams whose origins are examined at the same time. */
+const CONCURRENCY = 4
+
 type Removed = {stream: string; deleted: boolean; messages?: Integer; dry_run?: boolean}
 
 export default class StreamRm extends SeveralCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete streams'
   static override description = PATTERNS
   static override aliases = ['stream:delete', 'stream:del']
@@ -31,12 +37,14 @@ export default class StreamRm extends SeveralCommand {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
       const steps = streams.map((info) => this.removal(api, info.config.name, info, flags))
       const effect = `delete ${describeStreams(streams)}`
-      return this.changeSeveral({table: renderSelected(streams), effect, steps}, flags)
+      const forecasts = await mapConcurrently(streams, CONCURRENCY, (info) => forecastDeletedStream(api, info))
+      return this.changeSeveral({table: renderSelected(streams), effect, forecasts, steps}, flags)
     }
     const stream = await pickStream(api, words[0], pickOptions(flags))
     const info = await infoForRemoval(api, stream)
     const effect = `delete Stream ${stream}${describeContent(info)}`
-    return this.changeOne(effect, this.removal(api, stream, info, flags), flags)
+    const forecasts = info ? [await forecastDeletedStream(api, info)] : []
+    return this.changeOne({effect, streams: [stream], forecasts}, this.removal(api, stream, info, flags), flags)
   }
 
   /** @param info undefined if it is not known */
@@ -49,9 +57,9 @@ export default class StreamRm extends SeveralCommand {
     return {
       name,
       expected: removed(name, info),
-      run: async () => {
-        const last = await removeStream(api, name, force ? undefined : info)
-        this.notice(`Deleted Stream ${name}${describeContent(last)}`)
+      run: async (announcement) => {
+        const last = await removeStream(api, name, force ? undefined : info, announcement)
+        this.reportDeletion(`Deleted Stream ${name}${describeContent(last)}`)
         return removed(name, last)
       },
     }

@@ -6,6 +6,7 @@ import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {renderStreamInfo} from '../../lib/stream/info.ts'
 
 export default class StreamSeal extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Make a stream read-only'
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS --force']
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
@@ -15,10 +16,11 @@ export default class StreamSeal extends NatsCommand {
     const {args, flags} = await this.parse(StreamSeal)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, pickOptions(flags))
-    await this.confirm(`Really seal Stream ${stream}, sealed streams can not be unsealed or modified?`, flags)
+    const question = `Really seal Stream ${stream}, sealed streams can not be unsealed or modified?`
+    const announcement = await this.confirmChange({effect: `seal Stream ${stream}`, question, streams: [stream]}, flags)
 
     const {config} = await streamInfo(api, stream)
-    const info = await updateStream(api, config, {...config, sealed: true})
+    const info = await updateStream(api, config, {...config, sealed: true}, announcement)
 
     this.log(renderStreamInfo(info))
     return info

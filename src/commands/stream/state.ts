@@ -5,6 +5,7 @@ import {pickStreamInfo} from '../../lib/jetstream/streams.ts'
 import {renderStreamState} from '../../lib/stream/info.ts'
 
 export default class StreamState extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = "Show a stream's state"
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
   static override args = {stream: streamArg}

@@ -9,6 +9,7 @@ import {columns} from '../../lib/output/terminal.ts'
 import {renderSubjects} from '../../lib/stream/report.ts'
 
 export default class StreamSubjects extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List subjects with message counts'
   static override aliases = ['stream:subj']
   static override examples = examples('ORDERS', 'ORDERS "orders.eu.>" --sort name --json')

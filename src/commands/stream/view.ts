@@ -15,6 +15,7 @@ import type {Receiver} from '../../lib/wire/receiver.ts'
 const MAX_PAGE = 25
 
 export default class StreamView extends NatsCommand<StoredRecord> {
+  readonly impact = 'reads'
   static override summary = 'Browse messages page by page'
   static override examples = examples('ORDERS', 'ORDERS 20 --since 1h --subject "orders.eu.>"')
   static override args = {

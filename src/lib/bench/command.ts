@@ -3,9 +3,10 @@ import {shellWord} from '../connection/context/context.ts'
 import {UsageError} from '../errors.ts'
 import {type FlagShape, flagTable, flagWord} from '../flag-words.ts'
 import {globalFlags} from '../flags.ts'
+import type {Announcement, LossFlags} from '../jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../output/human.ts'
 import {RateBar} from '../output/progress.ts'
-import type {Host, Observer} from './engine.ts'
+import type {Environment, Observer} from './engine.ts'
 import {type BenchOptions, readPayload} from './flags.ts'
 import {type BenchmarkPlan, type Kind, kinds} from './kinds/index.ts'
 import {planFacts, type Role} from './plan.ts'
@@ -16,7 +17,7 @@ import type {AgentFacts, BenchmarkResult} from './result.ts'
 import {expectedIn, measuredIn, rolesOf, sharesOf} from './shares.ts'
 import {wordsOf} from './words.ts'
 
-type ReportFlags = ReportPaths & {progress?: boolean; force?: boolean}
+type ReportFlags = ReportPaths & LossFlags & {progress?: boolean}
 type AgentFlags = {agents?: string; 'control-context'?: string}
 type Options = BenchOptions & ReportFlags & AgentFlags
 
@@ -45,11 +46,11 @@ export abstract class BenchCommand extends NatsCommand {
     const {runBench} = await import('./engine.ts')
     const host = await this.host(options)
     host.agents?.checkClients(rolesOf(plan).length)
-    await this.confirmPurge(plan, options)
+    const announcement = await this.announcePlans([plan], options)
     for (const line of startLines(plan)) this.notice(line)
     if (options.progress !== false) this.progress = await progressView(plan)
     const observer = {...this.progress, gathered: (agents: AgentFacts[]) => this.reportAgents(agents)}
-    const {result, failure} = await runBench({plan, payload, words}, {...host, observer})
+    const {result, failure} = await runBench({plan, payload, words}, {...host, announcement, observer})
     for (const warning of result.warnings) this.warn(warning)
     const {renderResult} = await import('./report/text.ts')
     this.log(() => renderResult(result))
@@ -58,7 +59,7 @@ export abstract class BenchCommand extends NatsCommand {
     return result
   }
 
-  protected async host(flags: AgentFlags = {}): Promise<Host> {
+  protected async host(flags: AgentFlags = {}): Promise<Environment> {
     this.grace = GRACE_MS
     const agents = await this.findAgents(flags)
     const [connection, settings, api] = await Promise.all([this.connect(), this.settings(), this.jetstream()])
@@ -67,7 +68,7 @@ export abstract class BenchCommand extends NatsCommand {
     return {settings, connection, api, agents, warn: this.warn, signal: this.interrupt, version, command}
   }
 
-  private async findAgents({agents, 'control-context': context}: AgentFlags): Promise<Host['agents']> {
+  private async findAgents({agents, 'control-context': context}: AgentFlags): Promise<Environment['agents']> {
     if (agents === undefined) {
       if (context !== undefined) throw new UsageError('--control-context needs --agents')
       return undefined
@@ -93,15 +94,17 @@ export abstract class BenchCommand extends NatsCommand {
     }
   }
 
-  /** Asks before purging a stream or bucket that was not created by a benchmark. */
-  protected async confirmPurge({stream, bucket}: BenchmarkPlan, flags: ReportFlags): Promise<void> {
-    if (!stream?.purge && !bucket?.purge) return
-    const {isOwnStream, ifFound} = await import('./setup/publish.ts')
-    const {streamInfo} = await import('../jetstream/streams.ts')
-    const info = await ifFound(streamInfo(await this.jetstream(), stream?.name ?? `KV_${bucket!.name}`))
-    const what = bucket ? `bucket ${bucket.name}` : `stream ${stream!.name}`
-    if (info && !isOwnStream(info.config))
-      await this.confirm(`Purge ${what}, which was not created by a benchmark?`, flags)
+  /**
+   * Announces what benchmarks do to data that no benchmark created. Purging that needs --force without a terminal.
+   *
+   * @throws as announceLoss
+   */
+  protected async announcePlans(plans: BenchmarkPlan[], flags: LossFlags): Promise<Announcement> {
+    const {forecastBenchmarks} = await import('./setup/loss.ts')
+    const {plan, ownPurges} = await forecastBenchmarks(await this.jetstream(), plans)
+    const announcement = await this.announceLoss(plan, flags)
+    for (const purge of ownPurges) this.reportDeletion(`Purging ${purge}`)
+    return announcement
   }
 }
 

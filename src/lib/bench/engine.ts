@@ -3,6 +3,7 @@ import type {Settings} from '../connection/settings.ts'
 import type {CliError} from '../errors.ts'
 import {largest} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {goDuration} from '../output/human.ts'
 import type {Agents} from './agent/agents.ts'
 import {clock, sleep} from './clock.ts'
@@ -34,7 +35,7 @@ const CHECK_INTERVAL_MS = 50
 const FIRST_MESSAGE = 10
 
 /** The environment of a benchmark. */
-export type Host = {
+export type Environment = {
   settings: Settings
   version: string
   /** The command line, for reports. */
@@ -50,6 +51,9 @@ export type Host = {
   /** Ends the benchmark early, with a result. */
   signal: AbortSignal
 }
+
+/** The environment, after the user has learned what the benchmarks delete. */
+export type Host = Environment & {announcement: Announcement}
 
 export type Observer = {
   /** All clients are connected. */
@@ -87,9 +91,9 @@ export async function runBench(
   schedule: ScheduleRun = async (lead) => clock() + lead,
 ): Promise<Outcome> {
   const {plan} = task
-  const {settings, connection, api, warn, version, command, receiving} = host
+  const {settings, connection, api, announcement, warn, version, command, receiving} = host
   await host.agents?.find()
-  const setup: Setup = (await kinds[plan.kind].setUp?.({plan, api, warn})) ?? {facts: {}}
+  const setup: Setup = (await kinds[plan.kind].setUp?.({plan, api, announcement, warn})) ?? {facts: {}}
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
   try {

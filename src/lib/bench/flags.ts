@@ -7,9 +7,9 @@ import {
   count,
   duration,
   Flags,
-  force,
   type Given,
   header,
+  lossFlags,
   nanoseconds,
   repeatable,
   text,
@@ -82,7 +82,12 @@ const run = {
 }
 export const messageSize = {size: size({summary: 'Message size'})}
 export const expectedSize = {size: size({summary: 'Expected size of a message; other sizes are reported'})}
-export const payload = {...messageSize, payload: text('FILE', 'Use this file as the body of each message'), header}
+export const payload = {
+  ...messageSize,
+  payload: text('FILE', 'Use this file as the body of each message'),
+  header,
+  ...lossFlags,
+}
 export const multisubject = Flags.boolean({summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on'})
 export const subjects = {
   multisubject,
@@ -100,7 +105,7 @@ export const publish = {...payload, ...subjects, ...throughput, ...sleep}
 
 const purge = (what: string) => ({
   purge: Flags.boolean({summary: `Purge the ${what} first; asks unless a benchmark created it`}),
-  force,
+  ...lossFlags,
 })
 export const stream = {stream: text('STREAM', 'Stream to use')}
 const storage = choice(['memory', 'file'], 'Storage of a new stream or bucket')
@@ -142,6 +147,7 @@ export const newObjects = {
   ...newBucket,
   size: objectSize({summary: 'Size of an object'}),
   'chunk-size': size({summary: 'Size of the chunks of an object'}),
+  ...lossFlags,
 }
 
 /** Default values of flags. A kind can have other values, or no default (undefined). */
@@ -170,7 +176,7 @@ const DEFAULTS: {[flag: string]: string | undefined} = {
 }
 
 /** Flags for the machine that reports the result. Jobs of a plan file do not have them. */
-const REPORT_FLAGS = ['progress', 'csv', 'hgrm', 'html', 'force', 'agents', 'control-context']
+const REPORT_FLAGS = ['progress', 'csv', 'hgrm', 'html', 'force', 'dry-run', 'agents', 'control-context']
 
 /** The flags of a kind that jobs in plan files have, too. */
 export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>

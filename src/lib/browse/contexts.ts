@@ -1,3 +1,4 @@
+import {READ_ONLY} from '../connection/context/context.ts'
 import {contextNames, findContext, listContexts} from '../connection/context/store.ts'
 import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
 import {maskUrls} from '../secrets.ts'
@@ -6,19 +7,20 @@ import {completeList, ListView} from './list.ts'
 import {type Page, pageWith} from './view.ts'
 
 /** All saved contexts, with a star for the one in use. @param use switches to another */
-export function contextList(inUse: string, use: (name: string) => void): Page {
-  const source = completeList<{name: string; servers: string; description: string}>({
+export function contextList(place: string, use: (name: string) => void): Page {
+  const inUse = place.replace(READ_ONLY, '')
+  const source = completeList<{name: string; servers: string; description: string; isReadOnly: boolean}>({
     head: ['Context', 'Servers', 'Description'],
     layout: {main: 2, shorten: [1, 0]},
     empty: 'No context is saved. Press : and type: context add NAME --server URL',
     orders: {name: undefined},
     name: ({name}) => name,
     read: async () =>
-      listContexts().contexts.map(({name, context: {url, description}}) => {
-        return {name, servers: maskUrls(url), description}
+      listContexts().contexts.map(({name, context: {url, description, read_only}}) => {
+        return {name, servers: maskUrls(url), description, isReadOnly: read_only}
       }),
-    item: ({name, servers, description}) => ({
-      cells: [name === inUse ? `${name}*` : name, servers, description],
+    item: ({name, servers, description, isReadOnly}) => ({
+      cells: [`${name}${name === inUse ? '*' : ''}${isReadOnly ? READ_ONLY : ''}`, servers, description],
       open: () => {
         use(name)
         return undefined

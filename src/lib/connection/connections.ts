@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {ConnectionEvents} from './connect.ts'
-import {contextInUse, findContext, type SavedContext} from './context/store.ts'
+import {contextInUse, findContext, isContextNamed, type SavedContext} from './context/store.ts'
 import type {GivenFlags, Settings} from './settings.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
@@ -22,6 +22,8 @@ type Options = {
   version: string
   events: ConnectionEvents
   pool?: Pool
+  /** What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that only reads. */
+  change?: string
 }
 
 /** The context, or the reason why it cannot be read. The error is thrown only if a command needs the context. */
@@ -44,6 +46,8 @@ export class Connections {
   private readonly opened: Promise<NatsConnection>[] = []
   private resolved?: Promise<Settings>
   private connection?: Promise<NatsConnection>
+  /** What the command acts on, once it has connected: the context, or else the server. */
+  target?: string
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
@@ -68,19 +72,30 @@ export class Connections {
 
   /** Settings from flags, variables, the context and defaults. */
   settings(): Promise<Settings> {
-    this.resolved ??= this.resolve(this.flags, process.env, () => this.context)
+    this.resolved ??= this.resolveOwn()
     return this.resolved
   }
 
+  private async resolveOwn(): Promise<Settings> {
+    const settings = await this.resolve(this.flags, process.env, () => this.context)
+    if (this.context && isContextNamed(this.flags)) {
+      const {describeOverruled} = await import('./target.ts')
+      const warning = describeOverruled(settings, this.context)
+      if (warning) this.options.events.warn(warning)
+    }
+    return settings
+  }
+
   /**
-   * The settings of another context. The flags and variables of the command do not apply to it, except for the timeout
-   * and --trace.
+   * The settings of another context. The flags and variables of the command do not apply to it, except for the timeout,
+   * --trace and read-only mode.
    *
    * @throws NotFoundError (3) if the context does not exist
    */
   settingsOf(name: string): Promise<Settings> {
     const {timeout, trace} = this.flags
-    return this.resolve({timeout, trace}, {NATS_TIMEOUT: process.env.NATS_TIMEOUT}, () => findContext(name))
+    const {NATS_TIMEOUT, NATS_READ_ONLY} = process.env
+    return this.resolve({timeout, trace}, {NATS_TIMEOUT, NATS_READ_ONLY}, () => findContext(name))
   }
 
   private async resolve(
@@ -106,8 +121,12 @@ export class Connections {
   }
 
   private async dial(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
-    const {events, pool} = this.options
+    const {events, pool, change} = this.options
     const resolved = await settings
+    const {describeTarget, refuseIfReadOnly} = await import('./target.ts')
+    if (change) refuseIfReadOnly(resolved, change)
+    if (resolved === (await this.resolved)) this.target = describeTarget(resolved)
+
     if (pool && !events.trace) return pool.connect(resolved, events)
     const {openConnection} = await import('./connect.ts')
     return openConnection(resolved, events)

@@ -71,6 +71,11 @@ export function settingsSections(settings: Settings, logins: ShownLogin[]): Sect
     const from = source!.from === 'default' ? 'default' : sourceOf({source: source!}, setting)
     return [[LABELS[setting], `${value} (${from})`]]
   })
+  const {readOnly} = settings
+  if (readOnly) {
+    const from = readOnly.from === 'context' ? `context "${readOnly.name}" (read_only)` : readOnly.name
+    rows.push(['Read-only', `true (${from})`])
+  }
   const isSame = new Set(logins.map(({sent, unused}) => JSON.stringify([sent, unused]))).size === 1
   const credentials = (isSame ? logins.slice(0, 1) : logins).map(
     ({server, sent, unused}): Section => ({

@@ -56,6 +56,8 @@ export type Settings = {[K in Exclude<TextSetting, 'server' | 'timeout' | 'conne
   nsc?: Setting
   /** Name of the context in use. */
   context?: string
+  /** What forbids commands that write or delete, if anything does. */
+  readOnly?: Source
 }
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
@@ -108,6 +110,7 @@ export function resolveSettings(
     ...texts,
     ...login(texts, fromContext('user')),
     context: context?.name,
+    readOnly: findReadOnly(env, context),
     server: servers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: tlsFirst(flags, context),
@@ -169,6 +172,12 @@ function tlsFirst({tlsfirst: flag}: GivenFlags, context?: NamedContext): Setting
     return {value: flag, source: {from: 'flag', name: flag ? '--tlsfirst' : '--no-tlsfirst'}}
   const saved = context?.context.tls_first === true
   return {value: saved, source: saved ? {from: 'context', name: context?.name ?? ''} : byDefault}
+}
+
+/** The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow changes. */
+function findReadOnly({NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv, context?: NamedContext): Source | undefined {
+  if (!/^(|0|false|no|off)$/i.test(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
+  return context?.context.read_only === true ? {from: 'context', name: context.name} : undefined
 }
 
 /** The source of a setting in errors: `--user`, `NATS_USER`, `context "dev" (user)`. */

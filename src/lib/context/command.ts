@@ -33,6 +33,7 @@ export const saveFlags = {
       return text.trim()
     },
   })(),
+  'read-only': Flags.boolean({allowNo: true, summary: 'Refuse commands that write or delete, to prevent mistakes'}),
   select: Flags.boolean({summary: 'Select the context and test the connection'}),
   embed: Flags.boolean({
     summary: 'Save the contents of credentials, nkey, JWT and seed files instead of their paths (not TLS files)',
@@ -94,6 +95,7 @@ const savedSettings: Record<string, {key?: string; env?: string}> = {
   tlsfirst: {key: 'tls_first'},
   description: {key: 'description'},
   decode: {key: 'decode'},
+  'read-only': {key: 'read_only'},
 }
 
 /** Settings from the command line and the environment; `variables` are the used ones. */

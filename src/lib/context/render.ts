@@ -20,6 +20,7 @@ export function renderContext({name, path, context}: SavedContext, connection?: 
   }
   const lines: Array<[label: string, value: string]> = [
     ['Description', context.description],
+    ['Read-only', context.read_only ? 'true' : ''],
     ['Server URLs', maskUrls(context.url) || `${DEFAULT_SERVER} (default)`],
     ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],
     ['Username', context.user],

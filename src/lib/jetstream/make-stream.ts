@@ -5,6 +5,8 @@ import {ApiError, explainFailure, type JetStreamApi, type Json} from './api.ts'
 import {configNeeds, differences} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
+import type {Announcement} from './loss/announcement.ts'
+import {deleteStream, sendNewStream, sendStreamUpdate} from './loss/requests.ts'
 import {checkName} from './name.ts'
 import {checkFeatures, ignored} from './requirements.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
@@ -36,6 +38,7 @@ function longestWindow({description}: ApiError): Integer | undefined {
 export async function createStream(
   api: JetStreamApi,
   config: StreamConfig,
+  announcement: Announcement,
   {chooseLimit = false, requestWindow = false, fields = STREAM_FIELDS} = {},
 ): Promise<StreamInfo> {
   checkName('stream', config.name)
@@ -48,7 +51,7 @@ export async function createStream(
     config.subjects?.length &&
     (config.duplicate_window === undefined || config.duplicate_window === usual)
   const create = (whole: StreamConfig): Promise<Json> =>
-    api.request(`STREAM.CREATE.${config.name}`, whole).catch(async (error) => {
+    sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
       if (needsWindow && error.errCode === NAME_IN_USE) return sameExceptWindow(api, whole, error)
       const window = needsWindow ? longestWindow(error) : undefined
@@ -62,7 +65,7 @@ export async function createStream(
   const info = readStreamInfo(created)
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info
-  if (created.did_create) await api.request(`STREAM.DELETE.${config.name}`)
+  if (created.did_create) await deleteStream(api, config.name, announcement)
   throw new CliError(`could not create Stream: the server ignored ${missing.join(', ')}`, {hint: TOO_OLD})
 }
 
@@ -87,6 +90,7 @@ export async function updateStream(
   api: JetStreamApi,
   before: StreamConfig,
   config: StreamConfig,
+  announcement: Announcement,
   fields = STREAM_FIELDS,
 ): Promise<StreamInfo> {
   if ((config.first_seq ?? 0) > (before.first_seq ?? 1))
@@ -96,7 +100,7 @@ export async function updateStream(
     )
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
-  const request = api.request(`STREAM.UPDATE.${config.name}`, withoutServerMetadata(config))
+  const request = sendStreamUpdate(api, withoutServerMetadata(config), announcement)
   const info = readStreamInfo(await explainFailure(`could not edit Stream ${config.name}`, request))
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info

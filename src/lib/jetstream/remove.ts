@@ -1,6 +1,8 @@
 import {CliError, ExitCode} from '../errors.ts'
 import {bytes, counted} from '../output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
+import type {Announcement} from './loss/announcement.ts'
+import {deleteStream} from './loss/requests.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
 
 /** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
@@ -33,10 +35,11 @@ export async function removeStream(
   api: JetStreamApi,
   name: string,
   shown: StreamInfo | undefined,
+  announcement: Announcement,
 ): Promise<StreamInfo | undefined> {
   const info = await infoForRemoval(api, name)
   if (shown && info) checkAsShown(shown, info)
-  await api.request(`STREAM.DELETE.${name}`)
+  await deleteStream(api, name, announcement)
   return info
 }
 

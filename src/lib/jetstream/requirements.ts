@@ -39,6 +39,11 @@ export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
   }
 }
 
+/** Whether the servers that answer JetStream requests have this version or a newer one. */
+export async function isServerAtLeast(api: JetStreamApi, version: string): Promise<boolean> {
+  return compare(parseSemVer(await jetstreamVersion(api)), parseSemVer(version)) >= 0
+}
+
 /** `2.10` of `2.10.27`. */
 const seriesOf = (version: string): string => version.split('.', 2).join('.')
 

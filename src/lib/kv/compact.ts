@@ -1,6 +1,7 @@
 import {greatest, type Integer, minus, plus} from '../integers.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
 import {KV, ofBucket, purgeSubjects} from '../jetstream/bucket/kind.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import {currentEnd} from '../jetstream/read/start.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
@@ -12,13 +13,14 @@ import {refuseMirror} from './write.ts'
  * Removes the history of deleted keys, and their markers if these are older than `age` milliseconds. Younger markers
  * are kept for clients that have not seen them yet (ADR-8). A key that is set meanwhile keeps its new value.
  *
- * @param isDry only count what would be removed
+ * @param announcement without one, it only counts what would be removed
  * @returns the number of deleted keys with something to remove, and of removed messages
  * @throws CliError for a mirror
  */
 export async function compact(
   bucket: Bucket,
-  {age, isDry = false, warn}: {age: number; isDry?: boolean; warn: (text: string) => void},
+  {age, warn}: {age: number; warn: (text: string) => void},
+  announcement?: Announcement,
 ) {
   refuseMirror(bucket)
   const {api, stream, name} = bucket
@@ -35,7 +37,9 @@ export async function compact(
   }
   const slice = {stream, subjects: [bucket.subject('>')], start: {lastPerSubject: true} as const, end}
   if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
-  const counts = isDry ? await countRevisions(bucket, requests, kept) : await purgeSubjects(api, KV, name, requests)
+  const counts = announcement
+    ? await purgeSubjects(api, KV, name, requests, announcement)
+    : await countRevisions(bucket, requests, kept)
   return {keys: counts.filter((count) => count > 0).length, purged: counts.reduce(plus, 0)}
 }
 

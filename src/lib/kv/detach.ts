@@ -3,8 +3,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {addAbortSignal} from 'node:stream'
 import {CliError} from '../errors.ts'
+import type {Integer} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
+import {purgeStream} from '../jetstream/loss/requests.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {exportBucket} from './export.ts'
 import {Import} from './import.ts'
@@ -14,19 +17,19 @@ import {Import} from './import.ts'
  * this bucket; then the old messages are removed.
  *
  * @param before the bucket when it was a mirror
- * @returns the number of stored entries; 0 if the keys have the right names already
+ * @returns the numbers of stored entries and of removed messages; 0 if the keys have the right names already
  * @throws CliError with the commands that complete the renaming, if not all entries could be stored; nothing is removed
  *   then
  */
 export async function adoptKeys(
   api: JetStreamApi,
   before: StreamInfo,
-  {signal, warn}: {signal: AbortSignal; warn: (text: string) => void},
-): Promise<number> {
+  {signal, warn, announcement}: {signal: AbortSignal; warn: (text: string) => void; announcement: Announcement},
+): Promise<{stored: number; removed: Integer}> {
   const mirrored = Bucket.of(api, before)
   const {name, stream, prefix} = mirrored
   const own = await Bucket.open(api, name)
-  if (own.prefix === prefix) return 0
+  if (own.prefix === prefix) return {stored: 0, removed: 0}
   const history = Number(before.config.max_msgs_per_subject ?? 1) > 1
   const file = join(tmpdir(), `nats-kv-${name}-${crypto.randomUUID()}.ndjson`)
   try {
@@ -34,9 +37,9 @@ export async function adoptKeys(
     // Values written since it stopped mirroring are newer than the mirrored ones.
     const options = {fromLine: 1, skipExisting: !history, signal, warn}
     const {stored} = await new Import(own, options).importAll((ended) => addAbortSignal(ended, createReadStream(file)))
-    await api.request(`STREAM.PURGE.${stream}`, {filter: `${prefix}>`})
+    const removed = await purgeStream(api, stream, {filter: `${prefix}>`}, announcement)
     rmSync(file)
-    return stored
+    return {stored, removed}
   } catch (error) {
     const {message, exitCode} = error as CliError
     throw new CliError(`what ${name} has copied is still under ${prefix}>, not under its own keys: ${message}`, {

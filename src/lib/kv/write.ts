@@ -3,6 +3,7 @@ import {type Integer, plus} from '../integers.ts'
 import {ApiError, isWrongSequence} from '../jetstream/api.ts'
 import {type Bucket, type Operation, operationHeaders} from '../jetstream/bucket/keys.ts'
 import {bucketOf, KV, purgeSubjects} from '../jetstream/bucket/kind.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../jetstream/publish/one.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
 import type {BodyEncoder} from '../message/composer.ts'
@@ -85,8 +86,15 @@ export async function createValue(
 export const deleteKey = (bucket: Bucket, key: string): Promise<Integer> => write(bucket, key, 'DELETE')
 
 /** Writes a purge marker, which replaces the history, and returns its revision. The marker can have a TTL. */
-export const purgeKey = (bucket: Bucket, key: string, {ttl}: Pick<WriteOptions, 'ttl'>): Promise<Integer> =>
-  write(bucket, key, 'PURGE', EMPTY, {ttl})
+export function purgeKey(
+  bucket: Bucket,
+  key: string,
+  {ttl}: Pick<WriteOptions, 'ttl'>,
+  announcement: Announcement,
+): Promise<Integer> {
+  announcement.check(bucket.stream)
+  return write(bucket, key, 'PURGE', EMPTY, {ttl})
+}
 
 async function write(
   bucket: Bucket,
@@ -134,17 +142,16 @@ export async function readValue(bucket: Bucket, given: string | undefined, notic
   return readBody(openStdin(), bucket.api.connection.info!.max_payload)
 }
 
-/** The number of revisions of the matching keys. @throws CliError for a mirror */
+/** The number of revisions of the matching keys. */
 export async function countMatching(bucket: Bucket, pattern: string): Promise<Integer> {
-  refuseMirror(bucket)
   const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject(pattern))
   return subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
 }
 
 /** Removes all revisions of the matching keys and returns their number. @throws CliError for a mirror */
-export async function purgeMatching(bucket: Bucket, pattern: string): Promise<Integer> {
+export async function purgeMatching(bucket: Bucket, pattern: string, announcement: Announcement): Promise<Integer> {
   refuseMirror(bucket)
-  const [purged] = await purgeSubjects(bucket.api, KV, bucket.name, [{filter: bucket.subject(pattern)}])
+  const [purged] = await purgeSubjects(bucket.api, KV, bucket.name, [{filter: bucket.subject(pattern)}], announcement)
   return purged!
 }
 

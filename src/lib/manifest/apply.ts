@@ -1,8 +1,9 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {describeError, ExitCode} from '../errors.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {list} from '../yaml.ts'
-import type {Change} from './change.ts'
+import type {Change, ConsumerChange} from './change.ts'
 import {titleOf} from './defaults.ts'
 import {inOrder, type Ordered} from './order.ts'
 import {isReconfiguring, perform} from './perform.ts'
@@ -23,13 +24,13 @@ export type Outcome = {
   deleted?: unknown
 }
 
-type Options = {interrupt: AbortSignal; report: (outcome: Outcome) => void}
+type Options = {announcement: Announcement; interrupt: AbortSignal; report: (outcome: Outcome) => void}
 
 /** Applies changes, each after those that it depends on. A failure stops only the changes that depend on it. */
 export async function applyChanges(
   api: JetStreamApi,
   changes: Change[],
-  {interrupt, report}: Options,
+  {announcement, interrupt, report}: Options,
 ): Promise<Outcome[]> {
   const running = new Map<Change, Promise<Outcome>>()
   const apply = async (one: Ordered): Promise<Outcome> => {
@@ -39,7 +40,9 @@ export async function applyChanges(
     // If another stream has already released its subjects, apply the change even after an interrupt. Otherwise, no
     // stream would store them.
     const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
-    const outcome: Outcome = obstacle ? {change, status: 'skipped', ...obstacle} : await attempt(api, one, changes)
+    const outcome: Outcome = obstacle
+      ? {change, status: 'skipped', ...obstacle}
+      : await attempt(api, one, changes, announcement)
     if (outcome.status === 'done' || released.length === 0) return outcome
     return {...outcome, error: `${outcome.error}; ${list(released.map(titleOf))} no longer stores its new subjects`}
   }
@@ -49,7 +52,7 @@ export async function applyChanges(
     report(await outcome)
   }
   const ordered = inOrder(changes)
-  const isValue = ({change}: Ordered) => change.value !== undefined
+  const isValue = ({change}: Ordered) => change.kind === 'key'
   await forEachConcurrently(
     ordered.filter((one) => !isValue(one)),
     CHANGES,
@@ -59,8 +62,8 @@ export async function applyChanges(
   return Promise.all(ordered.map(({change}) => running.get(change)!))
 }
 
-const hasReleased = ({status, change: other}: Outcome, {previousOwners = []}: Change): boolean =>
-  status === 'done' && previousOwners.includes(other.stream)
+const hasReleased = ({status, change: other}: Outcome, change: Change): boolean =>
+  status === 'done' && change.kind === 'stream' && Boolean(change.previousOwners?.includes(other.stream))
 
 /** Why a change cannot be applied. @param earlier the outcomes of the changes that it needs */
 function obstacleTo(
@@ -76,13 +79,18 @@ function obstacleTo(
 }
 
 /** @param changes all changes. Those of consumers are applied together with a stream that is created again */
-async function attempt(api: JetStreamApi, {change, needed}: Ordered, changes: Change[]): Promise<Outcome> {
-  const isIncluded = change.consumer !== undefined && needed.some(isRecreated)
+async function attempt(
+  api: JetStreamApi,
+  {change, needed}: Ordered,
+  changes: Change[],
+  announcement: Announcement,
+): Promise<Outcome> {
+  const isIncluded = change.kind === 'consumer' && needed.some(isRecreated)
   if (isIncluded) return {change, status: 'done'}
-  const isInner = ({stream, consumer, forbidden}: Change) =>
-    stream === change.stream && consumer !== undefined && !forbidden
+  const isInner = (other: Change): other is ConsumerChange =>
+    other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
   try {
-    await perform(api, change, change.action === 'recreate' ? changes.filter(isInner) : [])
+    await perform(api, change, change.action === 'recreate' ? changes.filter(isInner) : [], announcement)
     return {change, status: 'done'}
   } catch (error) {
     const deleted = error instanceof DeletedError ? error.result : undefined

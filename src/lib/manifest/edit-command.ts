@@ -1,43 +1,39 @@
 import {NatsCommand} from '../command.ts'
 import {Exit, ExitCode} from '../errors.ts'
-import type {confirmation, Given} from '../flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {BUCKET_FIELDS, updateBucket} from '../jetstream/bucket/config.ts'
-import {checkConfig} from '../jetstream/config/fields.ts'
+import {BUCKET_FIELDS} from '../jetstream/bucket/config.ts'
+import {checkConfig, differences} from '../jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
+import {type Announcement, type LossFlags, toLossRecord} from '../jetstream/loss/announcement.ts'
+import {forecastLoss} from '../jetstream/loss/forecast.ts'
 import type {StreamConfig, StreamInfo} from '../jetstream/streams.ts'
-import {isInputTerminal} from '../output/terminal.ts'
 import {titleOf} from './defaults.ts'
-import {planEdit} from './edit.ts'
 import {describeChange} from './render.ts'
 
 /** Base of the commands that edit buckets. */
 export abstract class BucketEditCommand extends NatsCommand {
   /**
-   * Changes the configuration of a bucket. If this deletes data, it asks on a terminal. Otherwise it only prints a
-   * warning, because scripts for earlier versions do not pass --force.
+   * Announces what a new configuration of a bucket deletes.
    *
-   * @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as updateBucket
+   * @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as announceLoss
    */
-  protected async edit(
+  protected async announceEdit(
     api: JetStreamApi,
-    before: StreamInfo,
-    config: StreamConfig,
-    flags: Given<typeof confirmation>,
-  ): Promise<StreamInfo> {
-    checkConfig(config, BUCKET_FIELDS)
-    const {change, losses, record, check} = await planEdit(api, {stream: config.name}, before.config, config)
-    const {differences} = change
-    if (flags['dry-run']) {
-      const isChange = differences.length > 0
-      this.log(isChange ? `Would edit ${describeChange(change)}` : 'No difference in configuration')
-      throw new Exit(isChange ? ExitCode.Different : ExitCode.Done, {differences, ...record, dry_run: true})
-    }
-    const title = titleOf(change)
-    for (const loss of losses) this.warn(`WARNING: ${title}: ${loss}`)
-    if (losses.length > 0 && isInputTerminal()) {
-      await this.confirm(`Really edit ${title}?`, flags)
-      await check()
-    }
-    return updateBucket(api, before, config)
+    {config: before}: StreamInfo,
+    after: StreamConfig,
+    flags: LossFlags,
+  ): Promise<Announcement> {
+    checkConfig(after, BUCKET_FIELDS)
+    const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
+    const forecast = await forecastLoss(api, titleOf(update), update)
+    if (!flags['dry-run']) return this.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast]}, flags)
+
+    const {loss} = forecast
+    const found = differences(before, after, STREAM_FIELDS)
+    const isChange = found.length > 0
+    const change = {...update, ...loss, differences: found, fixed: []}
+    this.log(isChange ? `Would edit ${describeChange(change)}` : 'No difference in configuration')
+    const result = {differences: found, ...toLossRecord(loss), dry_run: true}
+    throw new Exit(isChange ? ExitCode.Different : ExitCode.Done, result)
   }
 }

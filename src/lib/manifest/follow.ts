@@ -4,10 +4,12 @@ import {shellWord} from '../connection/context/context.ts'
 import type {Settings} from '../connection/settings.ts'
 import {CliError, describeError, ExitCode, UsageError} from '../errors.ts'
 import {apiOver} from '../jetstream/api.ts'
+import {Announcement} from '../jetstream/loss/announcement.ts'
+import {isLoss} from '../jetstream/loss/loss.ts'
 import {counted, number} from '../output/human.ts'
 import {delay} from '../timer.ts'
 import {applyChanges} from './apply.ts'
-import type {Change} from './change.ts'
+import {type Change, isStreamChange} from './change.ts'
 import {titleOf} from './defaults.ts'
 import {filesOf} from './files.ts'
 import {planChanges} from './plan.ts'
@@ -82,7 +84,8 @@ export class FollowedFiles {
       if (withheld.size > 0)
         warn(`WARNING: changes that delete data are not applied. To apply them: ${this.command(url)}`)
       const applied = planned.filter((change) => !withheld.has(change))
-      const outcomes = await applyChanges(api, applied, {interrupt, report() {}})
+      const announcement = Announcement.withoutLoss(applied.filter(({forbidden}) => !forbidden))
+      const outcomes = await applyChanges(api, applied, {announcement, interrupt, report() {}})
       if (interrupt.aborted) return
       const failed = outcomes.filter(({status, change}) => status !== 'done' && !change.forbidden)
       for (const {change, error} of failed) warn(`${titleOf(change)}: ${error}`)
@@ -162,9 +165,9 @@ function stamp(file: string): string {
  * change of their bucket.
  */
 function deletions(changes: Change[]): Set<Change> {
-  const lossy = changes.filter(({messages, positions, forbidden}) => !forbidden && (messages > 0 || positions > 0))
-  const kept = new Set(lossy.flatMap(({stream, consumer}) => (consumer === undefined ? [stream] : [])))
-  const keys = changes.filter(({stream, key, action}) => key !== undefined && action === 'recreate' && kept.has(stream))
+  const lossy = changes.filter((change) => !change.forbidden && isLoss(change))
+  const kept = new Set(lossy.filter(isStreamChange).map(({stream}) => stream))
+  const keys = changes.filter(({kind, stream, action}) => kind === 'key' && action === 'recreate' && kept.has(stream))
   return new Set([...lossy, ...keys])
 }
 

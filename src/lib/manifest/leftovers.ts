@@ -1,8 +1,8 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from '../jetstream/api.ts'
+import {estimateLoss} from '../jetstream/loss/estimate.ts'
 import {streamInfo, streamNames} from '../jetstream/streams.ts'
 import type {Change} from './change.ts'
-import {lossOf} from './loss.ts'
 import type {Wanted} from './read.ts'
 import {isTemporary, TEMPORARY} from './rehearse.ts'
 
@@ -22,8 +22,8 @@ export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<
       if (!info || !isTemporary(info.config)) return
       const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')
       if (age < MIN_AGE_MS) return
-      const removal = {stream, action: 'delete' as const, before: info.config, differences: [], fixed: []}
-      found.push({...removal, ...(await lossOf(api, removal, info, ''))})
+      const removal = {kind: 'stream', stream, action: 'delete', before: info.config} as const
+      found.push({...removal, ...(await estimateLoss(api, removal, info)), differences: [], fixed: []})
     },
   )
   return found

@@ -1,7 +1,7 @@
+import {isLoss} from '../jetstream/loss/loss.ts'
 import {sanitize} from '../output/gate.ts'
 import {cut} from '../secrets.ts'
 import type {Change} from './change.ts'
-import {lossesOf} from './loss.ts'
 import {renderChange, summaryOf} from './render.ts'
 
 /** Comments on GitHub have at most 65,536 characters. */
@@ -11,9 +11,9 @@ const MAX_LINE_LENGTH = 300
 /** Renders a plan as a comment for a pull request. Changes that delete messages or positions come first. */
 export function renderMarkdown(changes: Change[]): string {
   if (changes.length === 0) return 'No changes to NATS'
-  const isLoss = (change: Change) => !change.forbidden && lossesOf(change).length > 0
-  const losses = changes.filter(isLoss)
-  const others = changes.filter((change) => !isLoss(change))
+  const deletes = (change: Change) => !change.forbidden && isLoss(change)
+  const losses = changes.filter(deletes)
+  const others = changes.filter((change) => !deletes(change))
   return [
     `**NATS: ${summaryOf(changes)}**`,
     ...(losses.length > 0 ? ['**Deletes data:**', block(losses, MAX_LINES / 2)] : []),

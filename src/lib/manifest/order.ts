@@ -1,4 +1,4 @@
-import type {Change} from './change.ts'
+import {type Change, isStreamChange} from './change.ts'
 import {originsOf, releasesOf} from './relations.ts'
 
 /** A change, and the earlier changes that it must wait for. */
@@ -25,12 +25,12 @@ export function inOrder(changes: Change[]): Ordered[] {
 }
 
 function dependencies(changes: Change[]): (change: Change) => Change[] {
-  const streams = changes.filter(({consumer, key}) => consumer === undefined && key === undefined)
+  const streams = changes.filter(isStreamChange)
   const byName = new Map(streams.map((change) => [change.stream, change]))
   const deleted = streams.filter(({action}) => action === 'delete')
   const releasing = releasesOf(streams)
   return (change) => {
-    if (change.consumer !== undefined || change.key !== undefined) return [byName.get(change.stream) ?? []].flat()
+    if (change.kind !== 'stream') return [byName.get(change.stream) ?? []].flat()
     // Mirrors are deleted before their origins.
     if (change.action === 'delete') return deleted.filter(({before}) => originsOf(before).includes(change.stream))
     // Do not wait for an origin that needs a subject of this stream: an origin may be missing at first, but a subject

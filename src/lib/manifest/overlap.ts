@@ -5,17 +5,17 @@ import {streamNames} from '../jetstream/streams.ts'
 import {overlap} from '../message/subject.ts'
 import {SubjectIndex} from '../message/subject-index.ts'
 import {list} from '../yaml.ts'
-import {type Change, inNameOrder} from './change.ts'
+import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
 import {gainedSubjects, releasedSubjects, releasesOf, subjectsOf} from './relations.ts'
 
 const REQUESTS = 32
 
 /** Adds a problem to changes with a subject that another stream stores: the server would refuse them. */
 export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promise<void> {
-  const streams = changes.filter(({consumer}) => consumer === undefined)
+  const streams = changes.filter(isStreamChange)
   const byName = new Map(streams.map((change) => [change.stream, change]))
   const gained = streams.flatMap((change) => gainedSubjects(change).map((subject) => ({change, subject})))
-  const created = new SubjectIndex<Change>()
+  const created = new SubjectIndex<StreamChange>()
   for (const {change, subject} of gained) if (change.action === 'create') created.add(subject, change)
   await forEachConcurrently(gained, REQUESTS, async ({change, subject}) => {
     const existing = (await ifPermitted(streamNames(api, subject))) ?? []
@@ -31,7 +31,7 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
   findMoves(streams)
 }
 
-function firstOther(changes: Iterable<Change>, own: Change): Change | undefined {
+function firstOther(changes: Iterable<StreamChange>, own: StreamChange): StreamChange | undefined {
   for (const change of changes) if (change !== own) return change
   return undefined
 }
@@ -40,7 +40,7 @@ function firstOther(changes: Iterable<Change>, own: Change): Change | undefined 
  * Finds subjects that move from one stream to another. Adds a problem to streams that exchange subjects, because the
  * server cannot change them at the same time.
  */
-function findMoves(streams: Change[]): void {
+function findMoves(streams: StreamChange[]): void {
   const releasing = releasesOf(streams)
   for (const change of streams) {
     const owners = releasing(change)
@@ -52,9 +52,12 @@ function findMoves(streams: Change[]): void {
 }
 
 /** The cycle of changes in which each needs a subject of the next; undefined if the change is in no cycle. */
-function cycleOf(change: Change, releasing: (change: Change) => Change[]): Change[] | undefined {
-  const seen = new Set<Change>()
-  const follow = (one: Change): Change[] | undefined => {
+function cycleOf(
+  change: StreamChange,
+  releasing: (change: StreamChange) => StreamChange[],
+): StreamChange[] | undefined {
+  const seen = new Set<StreamChange>()
+  const follow = (one: StreamChange): StreamChange[] | undefined => {
     if (seen.has(one)) return one === change ? [] : undefined
     seen.add(one)
     for (const other of releasing(one)) {
@@ -67,8 +70,8 @@ function cycleOf(change: Change, releasing: (change: Change) => Change[]): Chang
 }
 
 /** Describes how to exchange subjects: one of the streams has to release its subjects first. */
-function exchangeProblem(change: Change, cycle: Change[]): string {
-  const [first, ...others] = inNameOrder(cycle) as [Change, ...Change[]]
+function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
+  const [first, ...others] = inNameOrder(cycle) as [StreamChange, ...StreamChange[]]
   if (change !== first) return `it exchanges subjects with stream ${first.stream}: see there`
   const released = releasedSubjects(first)
   const kept = subjectsOf(first.before).filter((subject) => !released.includes(subject))

@@ -1,4 +1,4 @@
-import {isNotFound, type JetStreamApi} from '../jetstream/api.ts'
+import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
 
 const ATTEMPTS = 3
 const FIRST_WAIT_MS = 50
@@ -19,10 +19,6 @@ export async function persist<T>(deadline: number, act: () => Promise<T>): Promi
   }
 }
 
-/** Deletes a stream or consumer, until the server confirms that it does not exist. @param subject of the request */
-export const remove = (api: JetStreamApi, subject: string): Promise<void> =>
-  persist(deadlineOf(api), async () => {
-    await api.request(subject).catch((error) => {
-      if (!isNotFound(error)) throw error
-    })
-  })
+/** Deletes a stream or consumer, until the server confirms that it does not exist. */
+export const remove = (api: JetStreamApi, request: () => Promise<unknown>): Promise<unknown> =>
+  persist(deadlineOf(api), () => ifFound(request()))

@@ -1,6 +1,7 @@
 import {type Integer, integerOf} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
+import {NO_LOSS} from '../jetstream/loss/loss.ts'
 import type {StreamConfig, StreamInfo} from '../jetstream/streams.ts'
 import {frameEntry} from '../kv/entry.ts'
 import {scanKeys} from '../kv/scan.ts'
@@ -8,9 +9,8 @@ import {revisionHeader} from '../kv/write.ts'
 import {encodeHeaders} from '../message/headers.ts'
 import {number} from '../output/human.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import type {Change} from './change.ts'
+import {type Change, isStreamChange, type KeyChange} from './change.ts'
 import type {Keys} from './keys.ts'
-import {NO_LOSS} from './loss.ts'
 import type {Wanted} from './read.ts'
 
 /** If the bucket has more than this many times as many keys as the files, only the wanted keys are read. */
@@ -30,13 +30,13 @@ export async function planKeys(
   streams: Map<string, StreamInfo>,
   changes: Change[],
   warn: (text: string) => void,
-): Promise<Change[]> {
-  const found: Change[] = []
+): Promise<KeyChange[]> {
+  const found: KeyChange[] = []
   for (const [stream, {keys, preventUpdate}] of wanted) {
     if (!keys?.size) continue
     const info = streams.get(stream)
-    const change = changes.find((one) => one.stream === stream && one.consumer === undefined)
-    const config = (change?.after ?? info!.config) as StreamConfig
+    const change = changes.filter(isStreamChange).find((one) => one.stream === stream)
+    const config = change?.after ?? info!.config
     const isDeleted = change?.action === 'recreate' && !change.forbidden
     const hasKeys = info && !isDeleted && !config.mirror
     const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, warn) : undefined
@@ -44,6 +44,7 @@ export async function planKeys(
       const revision = current?.get(key)
       if (revision === 'same') continue
       found.push({
+        kind: 'key',
         stream,
         key,
         action: isDeleted ? 'recreate' : revision === undefined ? 'create' : 'update',
@@ -81,7 +82,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
 function problemOf(
   {connection}: JetStreamApi,
   {mirror, max_msg_size: bucketLimit = -1}: StreamConfig,
-  {data, revision = 0}: NonNullable<Change['value']>,
+  {data, revision = 0}: KeyChange['value'],
 ): string | undefined {
   if (mirror) return 'the bucket is a mirror; set the key in its origin'
   const size = data.length + encodeHeaders([revisionHeader(revision)])!.length

@@ -3,6 +3,8 @@ import {CliError, UsageError} from '../errors.ts'
 import {ifFound, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {differences} from '../jetstream/config/fields.ts'
 import {consumerInfo} from '../jetstream/consumers.ts'
+import {estimateLoss} from '../jetstream/loss/estimate.ts'
+import type {ConsumerOperation, StreamOperation} from '../jetstream/loss/operation.ts'
 import {checkVersion, jetstreamVersion} from '../jetstream/requirements.ts'
 import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
 import {type Change, inNameOrder} from './change.ts'
@@ -10,10 +12,9 @@ import {configure} from './configure.ts'
 import {type Asset, fieldsOf} from './defaults.ts'
 import {isFixed} from './fixed.ts'
 import {findLeftovers} from './leftovers.ts'
-import {lossOf} from './loss.ts'
 import {findOverlaps} from './overlap.ts'
 import {planKeys} from './plan-keys.ts'
-import {forbiddenBy, withMarks} from './protection.ts'
+import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
 import type {Wanted} from './read.ts'
 import type {Protection} from './values.ts'
@@ -66,10 +67,11 @@ export async function planChanges(
     const existing = consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
     const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
     if (!compared) return
-    const change = {...compared, ...(await lossOf(api, compared, info, version))}
+    const change = {...compared, ...(await estimateLoss(api, compared, info))}
     changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
   })
   if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
+  await protectAffected(api, changes, wanted, streams)
   await findOverlaps(api, changes)
   changes.push(...(await planKeys(api, wanted, streams, changes, warn)))
   return inNameOrder(changes)
@@ -94,18 +96,15 @@ function assetsOf(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
   })
 }
 
-/**
- * The protection of an asset, including `prevent_delete` of related assets: that of a stream protects messages that
- * would be deleted with a consumer, that of a consumer protects its stream from being created again.
- */
-function ownOrInherited({stream, consumer, action, messages}: Change, own: Protection, wanted: Wanted): Protection {
-  const {preventDelete, consumers} = wanted.get(stream)!
-  if (consumer !== undefined) return messages > 0 && preventDelete ? {...own, preventDelete} : own
-  const isNeeded = action === 'recreate' && [...consumers.values()].some((inner) => inner.preventDelete)
+/** `prevent_delete` of a consumer also protects its stream from being created again or from deleting consumers. */
+function ownOrInherited({kind, stream, action, positions}: Change, own: Protection, wanted: Wanted): Protection {
+  const endangersConsumers = kind === 'stream' && (action === 'recreate' || positions > 0)
+  const isNeeded =
+    endangersConsumers && [...wanted.get(stream)!.consumers.values()].some((inner) => inner.preventDelete)
   return isNeeded ? {...own, preventDelete: true} : own
 }
 
-type Compared = Pick<Change, 'stream' | 'consumer' | 'action' | 'before' | 'after' | 'differences' | 'fixed'>
+type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>
 
 /** Returns undefined if nothing differs. */
 function compareAsset(
@@ -116,9 +115,11 @@ function compareAsset(
   {set, version, parent}: {set?: string; version: string; parent?: Json},
 ): Compared | undefined {
   const after = withMarks(configure(asset, before, given, parent), before, set, own)
-  if (!before) return {...asset, action: 'create', after, differences: [], fixed: []}
+  const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'}
+  if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
   const found = differences(before, after, fieldsOf(asset))
   if (found.length === 0) return undefined
   const fixed = found.filter((difference) => isFixed(asset, difference, version, after)).map(({field}) => field)
-  return {...asset, action: fixed.length > 0 ? 'recreate' : 'update', before, after, differences: found, fixed}
+  const action = fixed.length > 0 ? 'recreate' : 'update'
+  return {...subject, action, before, after, differences: found, fixed} as Compared
 }

@@ -1,6 +1,9 @@
-import {isObject, type Json} from '../jetstream/api.ts'
-import type {Change} from './change.ts'
+import {ifFound, isObject, type JetStreamApi, type Json} from '../jetstream/api.ts'
+import {isLoss} from '../jetstream/loss/loss.ts'
+import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
+import type {Change, ConsumerChange, StreamChange} from './change.ts'
 import {SET} from './configure.ts'
+import type {Wanted} from './read.ts'
 import type {Protection} from './values.ts'
 
 /** The metadata key that marks streams and consumers of a set that `--prune` must not delete. */
@@ -33,9 +36,38 @@ export function withMarks(after: Json, before: Json | undefined, set: string | u
 }
 
 /** The field that forbids a change. Deleting messages or consumers counts as deletion. */
-export function forbiddenBy({action, before, messages, positions}: Change, own: Protection): Change['forbidden'] {
+export function forbiddenBy(
+  {action, before, messages, positions}: StreamChange | ConsumerChange,
+  own: Protection,
+): Change['forbidden'] {
   if (action === 'create') return undefined
   if (own.preventUpdate && action !== 'delete') return 'prevent_update'
   const preventDelete = own.preventDelete ?? isMarked(before)
   return preventDelete && (action !== 'update' || messages > 0 || positions > 0) ? 'prevent_delete' : undefined
+}
+
+/**
+ * Forbids the changes that delete data of a protected stream, although they are about something else: a consumer of it,
+ * or another stream that copies from it.
+ *
+ * @param streams the streams that were read so far
+ */
+export async function protectAffected(
+  api: JetStreamApi,
+  changes: Change[],
+  wanted: Wanted,
+  streams: Map<string, StreamInfo>,
+): Promise<void> {
+  const read = async (name: string) => streams.get(name) ?? (await ifFound(streamInfo(api, name)))
+  const isProtected = async (name: string) => wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
+
+  for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
+    const affected = [...(change.otherStreams ?? [])]
+    if (change.kind === 'consumer') {
+      // An interest stream deletes messages later, when an inactive consumer is deleted.
+      const deletesLater = change.action === 'update' && (await read(change.stream))?.config.retention === 'interest'
+      if (change.messages > 0 || deletesLater) affected.push(change.stream)
+    }
+    for (const name of affected) if (await isProtected(name)) change.forbidden = 'prevent_delete'
+  }
 }

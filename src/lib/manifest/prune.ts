@@ -2,16 +2,18 @@ import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, UsageError} from '../errors.ts'
 import {isObject, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {listConsumers} from '../jetstream/consumers.ts'
+import {estimateLoss} from '../jetstream/loss/estimate.ts'
+import type {ConsumerOperation, StreamOperation} from '../jetstream/loss/operation.ts'
 import {type Listing, unreachable} from '../jetstream/pages.ts'
 import {listStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {list} from '../yaml.ts'
 import type {Change} from './change.ts'
 import {SET} from './configure.ts'
 import {titleOf} from './defaults.ts'
-import {lossOf} from './loss.ts'
 import {forbiddenBy, isMarked} from './protection.ts'
 import type {Wanted} from './read.ts'
 import {isTemporary} from './rehearse.ts'
+import type {Protection} from './values.ts'
 
 const REQUESTS = 64
 
@@ -32,9 +34,8 @@ export async function findObsolete(
   const streams = complete(await listStreams(api), 'streams').filter(({config}) => !isTemporary(config))
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length
-  const remove = async (asset: {stream: string; consumer?: string}, before: Json, info: StreamInfo, own = {}) => {
-    const removal = {...asset, action: 'delete' as const, before, differences: [], fixed: []}
-    const change: Change = {...removal, ...(await lossOf(api, removal, info, ''))}
+  const remove = async (removal: StreamOperation | ConsumerOperation, info: StreamInfo, own: Protection) => {
+    const change = {...removal, ...(await estimateLoss(api, removal, info)), differences: [], fixed: []}
     found.push({...change, forbidden: forbiddenBy(change, own)})
   }
   await forEachConcurrently(streams, REQUESTS, async (info) => {
@@ -46,13 +47,14 @@ export async function findObsolete(
     if (isObsolete) {
       // Its consumers are deleted with it.
       const preventDelete = consumers.some(({config}) => isMarked(config)) || undefined
-      await remove({stream}, info.config, info, {preventDelete})
+      await remove({kind: 'stream', stream, action: 'delete', before: info.config}, info, {preventDelete})
       return
     }
     for (const {name: consumer, config} of consumers.filter((one) => isOwn(one.config))) {
       const {consumers: inner, preventDelete} = wanted.get(stream) ?? {}
+      const removal = {kind: 'consumer', stream, consumer, action: 'delete', before: config} as const
       if (inner?.has(consumer)) kept++
-      else await remove({stream, consumer}, config, info, {preventDelete: preventDelete || undefined})
+      else await remove(removal, info, {preventDelete: preventDelete || undefined})
     }
   })
   const used = found.filter(

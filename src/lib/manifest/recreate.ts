@@ -5,14 +5,15 @@ import {greatest, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {withoutServerMetadata} from '../jetstream/config/metadata.ts'
 import {type ConsumerConfig, listConsumers} from '../jetstream/consumers.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
+import {checkUnchanged, conflict, isSameConfig} from '../jetstream/loss/check.ts'
+import {deleteConsumer, deleteStream} from '../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../jetstream/make-stream.ts'
 import {unreachable} from '../jetstream/pages.ts'
-import {jetstreamVersion} from '../jetstream/requirements.ts'
+import {isServerAtLeast} from '../jetstream/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../jetstream/streams.ts'
 import {counted} from '../output/human.ts'
-import {compare, parseSemVer} from '../wire/internals.ts'
-import type {Change} from './change.ts'
-import {checkUnchanged, conflict, isSame} from './check.ts'
+import type {ConsumerChange, StreamChange} from './change.ts'
 import {deadlineOf, persist, remove} from './persist.ts'
 import {rehearse} from './rehearse.ts'
 import {gainedSubjects} from './relations.ts'
@@ -32,7 +33,12 @@ export class DeletedError extends CliError {}
  * @param changes the changes of its consumers
  * @throws CliError that describes the lost data; a DeletedError if the stream could not be restored
  */
-export async function recreateStream(api: JetStreamApi, change: Change, changes: Change[]): Promise<void> {
+export async function recreateStream(
+  api: JetStreamApi,
+  change: StreamChange,
+  changes: ConsumerChange[],
+  announcement: Announcement,
+): Promise<void> {
   const before = withoutServerMetadata(change.before as StreamConfig)
   const after = withoutServerMetadata(change.after as StreamConfig)
   const {name} = before
@@ -42,8 +48,8 @@ export async function recreateStream(api: JetStreamApi, change: Change, changes:
   }
   const pairs = await consumersOf(api, name, changes)
   await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
-  const canContinue = isAtLeast(await jetstreamVersion(api), '2.10.0') && !change.fixed.includes('first_seq')
-  const {state} = (await checkUnchanged(api, change))!
+  const canContinue = (await isServerAtLeast(api, '2.10.0')) && !change.fixed.includes('first_seq')
+  const {state} = (await checkUnchanged(api, change, change))!
   // What others changed during the rehearsal would be lost.
   if (!isDeepStrictEqual(await consumersOf(api, name, changes), pairs))
     throw conflict('not deleted, because its consumers were changed meanwhile')
@@ -51,35 +57,33 @@ export async function recreateStream(api: JetStreamApi, change: Change, changes:
   const existing = defined(pairs.map((pair) => pair.before))
   const lost = `${counted(state.messages, 'message')} and the positions of ${counted(existing.length, 'consumer')}`
   const file = {streams: [{...before, consumers: existing}]}
-  await remove(api, `STREAM.DELETE.${name}`).catch((error) => {
+  await remove(api, () => deleteStream(api, name, announcement)).catch((error) => {
     const reason = describeError(error).message
     throw new DeletedError(`it may be deleted, with ${lost}: ${reason}`, {result: file})
   })
   const next = canContinue ? plus(state.last_seq, 1) : 0
   try {
-    await createOrFind(api, after, next)
+    await createOrFind(api, after, next, announcement)
   } catch (error) {
     const reason = describeError(error).message
-    await createOrFind(api, before, next).catch(() => {
+    await createOrFind(api, before, next, announcement).catch(() => {
       throw new DeletedError(`deleted, with ${lost}, and could not be created again: ${reason}`, {result: file})
     })
     const old = pairs.map((pair) => ({...pair, after: pair.before}))
-    await createConsumers(api, name, old)
+    await createConsumers(api, name, old, announcement)
     throw new CliError(`could not be created again, and has its old configuration without ${lost}: ${reason}`)
   }
-  await createConsumers(api, name, pairs)
+  await createConsumers(api, name, pairs, announcement)
 }
 
-const isAtLeast = (version: string, least: string) => compare(parseSemVer(version), parseSemVer(least)) >= 0
-
 /** @throws CliError if not all consumers are known, or (8) if one was changed since the changes were planned */
-async function consumersOf(api: JetStreamApi, stream: string, changes: Change[]): Promise<Pair[]> {
+async function consumersOf(api: JetStreamApi, stream: string, changes: ConsumerChange[]): Promise<Pair[]> {
   const listing = await listConsumers(api, stream)
   const [missing] = unreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
   const changed = changes.find(({consumer, before}) => {
     const current = listing.items.find(({name}) => name === consumer)?.config
-    return before && current ? !isSame({stream, consumer}, current, before) : before !== current
+    return before && current ? !isSameConfig('consumer', current, before) : before !== current
   })
   if (changed) throw conflict(`not deleted, because its consumer ${changed.consumer} was changed meanwhile`)
   const existing = listing.items
@@ -91,7 +95,7 @@ async function consumersOf(api: JetStreamApi, stream: string, changes: Change[])
       return {name, before, after: change ? change.after : before}
     })
   const added = changes.filter(({before}) => !before)
-  return [...existing, ...added.map(({consumer, after}) => ({name: consumer!, after}))]
+  return [...existing, ...added.map(({consumer, after}) => ({name: consumer, after}))]
 }
 
 /**
@@ -100,28 +104,38 @@ async function consumersOf(api: JetStreamApi, stream: string, changes: Change[])
  * @param next the sequence of its first message, 0 for the default. Mirrors of the deleted stream would skip messages
  *   whose sequences are lower than before
  */
-async function createOrFind(api: JetStreamApi, config: StreamConfig, next: Integer): Promise<void> {
+async function createOrFind(
+  api: JetStreamApi,
+  config: StreamConfig,
+  next: Integer,
+  announcement: Announcement,
+): Promise<void> {
   const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
   const deadline = deadlineOf(api)
-  const create = () => createStream(api, {...config, ...first, sealed: false})
+  const create = () => createStream(api, {...config, ...first, sealed: false}, announcement)
   await persist(deadline, create).catch(async (error) => {
     const found = await persist(deadline, () => ifFound(streamInfo(api, config.name)))
     // Another client could have created the stream.
-    if (!found || !isSame({stream: config.name}, {...found.config, ...first}, {...config, ...first, sealed: false}))
+    if (!found || !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false}))
       throw error
   })
   // The server needs first_seq only to create the stream.
   if (first.first_seq || config.sealed)
-    await persist(deadline, () => updateStream(api, {...config, sealed: false}, config))
+    await persist(deadline, () => updateStream(api, {...config, sealed: false}, config, announcement))
 }
 
 /** @throws CliError that names the consumers that could not be created */
-async function createConsumers(api: JetStreamApi, stream: string, pairs: Pair[]): Promise<void> {
+async function createConsumers(
+  api: JetStreamApi,
+  stream: string,
+  pairs: Pair[],
+  announcement: Announcement,
+): Promise<void> {
   const failed: string[] = []
   const deadline = deadlineOf(api)
   for (const {name, before, after} of pairs) {
     if (!after) continue
-    const create = (config: Json) => persist(deadline, () => putConsumer(api, stream, config))
+    const create = (config: Json) => persist(deadline, () => putConsumer(api, stream, config, announcement))
     await create(after).catch(async (error) => {
       const restored = before && (await create(before).catch(() => undefined))
       const result = restored ? 'has its old configuration' : 'is deleted'
@@ -132,15 +146,20 @@ async function createConsumers(api: JetStreamApi, stream: string, pairs: Pair[])
 }
 
 /** Deletes a consumer and creates it again, as `recreateStream` does with a stream. */
-export async function recreateConsumer(api: JetStreamApi, {config}: StreamInfo, change: Change): Promise<void> {
+export async function recreateConsumer(
+  api: JetStreamApi,
+  {config}: StreamInfo,
+  change: ConsumerChange,
+  announcement: Announcement,
+): Promise<void> {
   const {consumer, before, after} = change
   const stream = withoutServerMetadata(config)
   // Rehearse with all consumers: their number is limited, and those of a work queue must not select the same messages.
   const all = await consumersOf(api, stream.name, [change])
   await accepted(rehearse(api, stream, stream, defined(all.map((pair) => pair.after))))
-  await checkUnchanged(api, change)
-  await remove(api, `CONSUMER.DELETE.${stream.name}.${consumer}`)
-  await createConsumers(api, stream.name, [{name: consumer!, before, after}])
+  await checkUnchanged(api, change, change)
+  await remove(api, () => deleteConsumer(api, stream.name, consumer, announcement))
+  await createConsumers(api, stream.name, [{name: consumer, before, after}], announcement)
 }
 
 const accepted = (rehearsal: Promise<void>): Promise<void> =>

@@ -3,6 +3,8 @@ import {CliError, describeError} from '../errors.ts'
 import {greatest, minus} from '../integers.ts'
 import {ApiError, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import type {ConsumerConfig} from '../jetstream/consumers.ts'
+import {Announcement} from '../jetstream/loss/announcement.ts'
+import {deleteStream} from '../jetstream/loss/requests.ts'
 import {createStream} from '../jetstream/make-stream.ts'
 import type {StreamConfig, StreamSource, Transform} from '../jetstream/streams.ts'
 import {remove} from './persist.ts'
@@ -34,15 +36,16 @@ export async function rehearse(
 ): Promise<void> {
   const name = `${TEMPORARY}${Math.random().toString(36).slice(2, 12)}`
   const config = isolated(after, name)
+  const own = Announcement.forOwnData(name)
   try {
-    await createStream(api, config).catch((error) => {
+    await createStream(api, config, own).catch((error) => {
       const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
       if (!isShort || !sharesSpace(before, after)) throw error
-      return createStream(api, {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)})
+      return createStream(api, {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)}, own)
     })
-    for (const consumer of consumers) await putConsumer(api, name, isolatedConsumer(consumer, name), 'create')
+    for (const consumer of consumers) await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
   } finally {
-    await remove(api, `STREAM.DELETE.${name}`).catch((error) => {
+    await remove(api, () => deleteStream(api, name, own)).catch((error) => {
       throw new CliError(`the temporary stream ${name} could not be deleted: ${describeError(error).message}`, {
         hint: `delete it: nats stream rm ${name}`,
       })

@@ -1,6 +1,6 @@
 import type {Json} from '../jetstream/api.ts'
-import {sameValue} from '../jetstream/config/fields.ts'
-import type {StreamConfig, StreamSource} from '../jetstream/streams.ts'
+import {listOrigins} from '../jetstream/loss/origins.ts'
+import type {StreamConfig} from '../jetstream/streams.ts'
 import {SubjectIndex} from '../message/subject-index.ts'
 
 type Changed = {before?: Json; after?: Json}
@@ -13,26 +13,14 @@ export function subjectsOf(config: Json | undefined): string[] {
   return mirror || sources?.length ? [] : [name]
 }
 
-/** The mirror and sources of a stream that are in this account. */
-function sourcesOf(config: Json | undefined): StreamSource[] {
-  const {mirror, sources} = (config ?? {}) as StreamConfig
-  return [...(mirror ? [mirror] : []), ...(sources ?? [])].filter(({external}) => !external)
-}
-
 /** The streams of this account that a stream mirrors or sources from. */
-export const originsOf = (config: Json | undefined): string[] => sourcesOf(config).map(({name}) => name)
+export const originsOf = (config: StreamConfig | undefined): string[] =>
+  listOrigins(config).flatMap(({name, external}) => (external ? [] : [name]))
 
 /** The subjects that a change adds to a stream. */
 export function gainedSubjects({before, after}: Changed): string[] {
   const old = subjectsOf(before)
   return subjectsOf(after).filter((subject) => !old.includes(subject))
-}
-
-/** The streams from which a stream gets messages because of a change: by a new mirror or source, or another filter. */
-export function gainedOrigins({before, after}: Changed): string[] {
-  const old = sourcesOf(before)
-  const gained = sourcesOf(after).filter((source) => !old.some((other) => sameValue(source, other)))
-  return [...new Set(gained.map(({name}) => name))]
 }
 
 /**

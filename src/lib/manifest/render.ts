@@ -1,16 +1,15 @@
 import type {Json} from '../jetstream/api.ts'
 import {type Difference, differences, type Fields, type Kind, kindOf, unsetValue} from '../jetstream/config/fields.ts'
-import type {StreamConfig} from '../jetstream/streams.ts'
+import {describeLoss} from '../jetstream/loss/operation.ts'
 import {toJson} from '../json.ts'
 import {join, type Span, styled, styles, type Text} from '../output/gate.ts'
 import {counted} from '../output/human.ts'
 import {cut} from '../secrets.ts'
 import {list} from '../yaml.ts'
-import type {Action, Change} from './change.ts'
+import type {Action, Change, ConsumerChange, KeyChange, StreamChange} from './change.ts'
 import {SET} from './configure.ts'
 import {fieldsOf, newConfig, titleOf} from './defaults.ts'
 import {BUCKET_NAMES} from './format.ts'
-import {lossesOf} from './loss.ts'
 import {PREVENT_DELETE} from './protection.ts'
 import {isTemporary} from './rehearse.ts'
 import {withUnit} from './values.ts'
@@ -21,9 +20,9 @@ export const toRecord = (change: Change) => ({
   stream: change.stream,
   consumer: change.consumer,
   /** A key of a bucket. Its value is never printed. */
-  key: change.key,
+  key: change.kind === 'key' ? change.key : undefined,
   /** Size of the new value of the key. */
-  size: change.value?.data.length,
+  size: change.kind === 'key' ? change.value.data.length : undefined,
   differences: change.differences,
   /** Fields that the server cannot change: `apply --recreate` is needed. */
   fixed: change.fixed,
@@ -75,15 +74,16 @@ export function summaryOf(changes: Change[]): string {
 }
 
 function detailsOf(change: Change): string {
-  const {action, fixed, forbidden, previousOwners, problem} = change
+  const {fixed, forbidden, problem, unchecked} = change
+  const previousOwners = change.kind === 'stream' && change.previousOwners
+  const isLeftover = change.kind === 'stream' && change.action === 'delete' && isTemporary(change.before)
   const names = fixed.map((field) => writtenName(field, change))
   const parts = [
-    change.value
-      ? valueChange(change)
-      : (action === 'create' ? settingsOf(change) : changedSettings(change)).join(', '),
+    change.kind === 'key' ? valueChange(change) : listSettings(change).join(', '),
     fixed.length > 0 && !forbidden && `needs --recreate, because ${names.join(', ')} cannot be changed`,
-    ...lossesOf(change),
-    action === 'delete' && isTemporary(change.before as StreamConfig) && 'left by a run of apply that was killed',
+    ...describeLoss(change, change),
+    unchecked && `not checked ${unchecked}`,
+    isLeftover && 'left by a run of apply that was killed',
     previousOwners && !forbidden && !problem && movedFrom(previousOwners),
     forbidden && `not applied, because ${forbidden} is set`,
     problem && `not possible: ${problem}`,
@@ -91,8 +91,8 @@ function detailsOf(change: Change): string {
   return parts.length > 0 ? `: ${parts.join('; ')}` : ''
 }
 
-const valueChange = ({action, value}: Change) => {
-  const size = counted(value!.data.length, 'byte')
+const valueChange = ({action, value}: KeyChange) => {
+  const size = counted(value.data.length, 'byte')
   if (action === 'create') return size
   return action === 'update' ? `changes (${size})` : `${size}, set again with its bucket`
 }
@@ -100,9 +100,14 @@ const valueChange = ({action, value}: Change) => {
 const movedFrom = (streams: string[]): string =>
   `takes subjects from ${cut(list(streams), MAX_VALUE)}: messages published at that moment are not stored`
 
+type ConfigChange = StreamChange | ConsumerChange
+
+const listSettings = (change: ConfigChange): string[] =>
+  change.action === 'create' ? settingsOf(change) : changedSettings(change)
+
 /** The settings of a new stream, bucket or consumer that differ from the defaults. */
-function settingsOf(change: Change): string[] {
-  const {after = {}} = change
+function settingsOf(change: ConfigChange): string[] {
+  const after: Json = change.after ?? {}
   // A mirror has no subjects.
   const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]
   return differences(newConfig(change, after), after, fieldsOf(change))
@@ -110,7 +115,7 @@ function settingsOf(change: Change): string[] {
     .map(({field, new: value}) => `${writtenName(field, change)} ${renderValue(field, value, after, fieldsOf(change))}`)
 }
 
-function changedSettings(change: Change): string[] {
+function changedSettings(change: ConfigChange): string[] {
   const {before = {}, after = {}} = change
   const fields = fieldsOf(change)
   return change.differences.map(({field, old, new: fresh}: Difference) => {

@@ -2,6 +2,7 @@ import {CliError, ExitCode} from '../errors.ts'
 import {type Integer, plus} from '../integers.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import {OBJECT, purgeSubjects} from '../jetstream/bucket/kind.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../jetstream/publish/one.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {toJson} from '../json.ts'
@@ -82,11 +83,16 @@ const BUCKET_FULL = 10077
  *
  * @throws CliError (8) if it has changed; as removeChunks
  */
-export async function removeObject(api: JetStreamApi, bucket: string, before: StoredMeta): Promise<StoredMeta> {
+export async function removeObject(
+  api: JetStreamApi,
+  bucket: string,
+  before: StoredMeta,
+  announcement: Announcement,
+): Promise<StoredMeta> {
   const {meta} = before
   const chunks = chunksOf(meta)
   const purge = async () => {
-    if (chunks) await removeChunks(api, bucket, chunks)
+    if (chunks) await removeChunks(api, bucket, chunks, announcement)
   }
   const mark = () => commit(api, {...meta, deleted: true, size: 0, chunks: 0, digest: undefined}, before)
   let marker = before
@@ -103,7 +109,12 @@ export async function removeObject(api: JetStreamApi, bucket: string, before: St
 }
 
 /** Removes the markers of deleted objects, unless the name is in use again, and returns their number. */
-export async function removeMarkers(api: JetStreamApi, bucket: string, markers: StoredMeta[]): Promise<Integer> {
+export async function removeMarkers(
+  api: JetStreamApi,
+  bucket: string,
+  markers: StoredMeta[],
+  announcement: Announcement,
+): Promise<Integer> {
   const requests = markers.map(({subject, revision}) => ({filter: subject, seq: plus(revision, 1)}))
-  return (await purgeSubjects(api, OBJECT, bucket, requests)).reduce(plus, 0)
+  return (await purgeSubjects(api, OBJECT, bucket, requests, announcement)).reduce(plus, 0)
 }

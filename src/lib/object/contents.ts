@@ -1,5 +1,6 @@
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {OBJECT, ofBucket, streamOf} from '../jetstream/bucket/kind.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {followNewest, readNewest} from '../jetstream/newest.ts'
 import {writeMessages} from '../jetstream/output.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
@@ -109,12 +110,18 @@ export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn)
  *
  * @throws as removeChunks
  */
-export async function removeOrphans(api: JetStreamApi, bucket: string, found: Orphan[], warn: Warn): Promise<Orphan[]> {
+export async function removeOrphans(
+  api: JetStreamApi,
+  bucket: string,
+  found: Orphan[],
+  announcement: Announcement,
+  warn: Warn,
+): Promise<Orphan[]> {
   const {orphans} = await findOrphans(api, bucket, warn)
   const unchanged = orphans.filter(({subject, newest}) =>
     found.some((before) => before.subject === subject && before.newest === newest),
   )
-  for (const {subject} of unchanged) await removeChunks(api, bucket, subject)
+  for (const {subject} of unchanged) await removeChunks(api, bucket, subject, announcement)
   return unchanged
 }
 

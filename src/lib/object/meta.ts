@@ -3,6 +3,8 @@ import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
 import {type Integer, isInteger} from '../integers.ts'
 import {ifPermitted, isObject, type JetStreamApi, type Json, tryJson} from '../jetstream/api.ts'
 import {OBJECT, ofBucket, streamOf} from '../jetstream/bucket/kind.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
+import {purgeStream} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
 import {counted, number} from '../output/human.ts'
@@ -149,10 +151,16 @@ export function chunksOf({bucket, nuid, name}: ObjectMeta): string | undefined {
 }
 
 /** Removes all chunks on a subject. @throws CliError with a command that removes the remaining ones */
-export async function removeChunks(api: JetStreamApi, bucket: string, subject: string, timeout = api.timeout) {
+export async function removeChunks(
+  api: JetStreamApi,
+  bucket: string,
+  subject: string,
+  announcement: Announcement,
+  timeout = api.timeout,
+) {
   const stream = streamOf(OBJECT, bucket)
   try {
-    await api.request(`STREAM.PURGE.${stream}`, {filter: subject}, timeout, true)
+    await purgeStream(api, stream, {filter: subject}, announcement, {timeout, canRepeat: true})
   } catch (error) {
     const {message, exitCode} = error as CliError
     throw new CliError(`the chunks on ${subject} are left: ${message}`, {

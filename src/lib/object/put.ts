@@ -1,6 +1,7 @@
 import {nuid as nuids} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, UsageError} from '../errors.ts'
 import {ELECTION_MS, type JetStreamApi} from '../jetstream/api.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {bytes, number} from '../output/human.ts'
 import {commit, UncommittedError} from './commit.ts'
@@ -38,6 +39,8 @@ type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' 
 }
 
 type PutHooks = {
+  /** For the chunks of the replaced object, and those of a failed upload. */
+  announcement: Announcement
   signal: AbortSignal
   /** @param stored bytes that are stored */
   progress?(stored: number): void
@@ -73,7 +76,7 @@ export async function putObject(api: JetStreamApi, source: Source, object: NewOb
   for (let attempt = 1; ; attempt++) {
     try {
       const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
-      for (const subject of remaining) await removeChunks(api, object.bucket, subject)
+      for (const subject of remaining) await removeChunks(api, object.bucket, subject, hooks.announcement)
       return stored
     } catch (error) {
       hooks.signal.throwIfAborted()
@@ -88,7 +91,7 @@ async function putOnce(
   api: JetStreamApi,
   source: Source,
   object: NewObject & {chunkSize: number},
-  {signal, progress = () => {}, warn}: PutHooks,
+  {announcement, signal, progress = () => {}, warn}: PutHooks,
   remaining: Set<string>,
 ): Promise<StoredMeta> {
   const {bucket, before, chunkSize} = object
@@ -106,7 +109,7 @@ async function putOnce(
     const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
     const isSettled = await sender.settle(limit)
     try {
-      await removeChunks(api, bucket, subject, limit)
+      await removeChunks(api, bucket, subject, announcement, limit)
       if (!isSettled) warn(`Chunks may be left on ${subject}: some were not acknowledged`)
     } catch (failure) {
       const {message, hint} = failure as CliError
@@ -117,12 +120,17 @@ async function putOnce(
   } finally {
     sender.close()
   }
-  if (before?.meta && !before.meta.deleted) await removeReplaced(api, {...before.meta, bucket}, stored)
+  if (before?.meta && !before.meta.deleted) await removeReplaced(api, {...before.meta, bucket}, stored, announcement)
   return stored
 }
 
 /** @throws CliError (4 or 9) if the new object is stored, but the chunks of the old one remain */
-async function removeReplaced(api: JetStreamApi, old: ObjectMeta, stored: StoredMeta): Promise<void> {
+async function removeReplaced(
+  api: JetStreamApi,
+  old: ObjectMeta,
+  stored: StoredMeta,
+  announcement: Announcement,
+): Promise<void> {
   const {bucket, name} = stored.meta
   let subject: string | undefined
   try {
@@ -132,7 +140,7 @@ async function removeReplaced(api: JetStreamApi, old: ObjectMeta, stored: Stored
   }
   if (!subject) return
   try {
-    await removeChunks(api, bucket, subject, Math.max(api.timeout, ELECTION_MS))
+    await removeChunks(api, bucket, subject, announcement, Math.max(api.timeout, ELECTION_MS))
   } catch (error) {
     const {message, hint} = error as CliError
     throw new CliError(`${bucket} > ${name} is stored, but of the object that it replaces ${message}`, {

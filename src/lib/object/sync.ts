@@ -6,6 +6,7 @@ import {forEachConcurrently} from '../concurrent.ts'
 import {CliError} from '../errors.ts'
 import {makeFolder} from '../files.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {bytes} from '../output/human.ts'
 import {isPartial} from '../partial-file.ts'
 import {fileKey, nameFault} from '../platform.ts'
@@ -154,6 +155,7 @@ async function isSame({meta}: StoredMeta, {path, size}: LocalFile): Promise<bool
 const CONCURRENCY = 4
 
 type SyncHooks = {
+  announcement: Announcement
   signal: AbortSignal
   warn(text: string): void
   /** Reports each action, with the error if it failed. */
@@ -180,7 +182,12 @@ export async function carryOut(api: JetStreamApi, sides: Sides, actions: Action[
   hooks.signal.throwIfAborted()
 }
 
-async function perform(api: JetStreamApi, {folder, bucket}: Sides, planned: Action, {signal, warn}: SyncHooks) {
+async function perform(
+  api: JetStreamApi,
+  {folder, bucket}: Sides,
+  planned: Action,
+  {announcement, signal, warn}: SyncHooks,
+) {
   const {action, name, file, modified, before} = planned
   if (action === 'put') {
     const [{putObject}, {openSource}] = await Promise.all([import('./put.ts'), import('./source.ts')])
@@ -190,7 +197,7 @@ async function perform(api: JetStreamApi, {folder, bucket}: Sides, planned: Acti
       // The modification time is that of the new file.
       const {[MODIFIED]: _, ...metadata} = old.metadata ?? {}
       const object = {bucket, name: checkObjectName(name), description: old.description, headers: old.headers, metadata}
-      await putObject(api, source, {...object, before}, {signal, warn})
+      await putObject(api, source, {...object, before}, {announcement, signal, warn})
     } finally {
       await source.close()
     }
@@ -204,7 +211,7 @@ async function perform(api: JetStreamApi, {folder, bucket}: Sides, planned: Acti
     await removeFile(folder, file)
   } else {
     const {removeObject} = await import('./commit.ts')
-    await removeObject(api, bucket, before!)
+    await removeObject(api, bucket, before!, announcement)
   }
 }
 

@@ -27,6 +27,7 @@ export abstract class RunsPlugin extends NatsCommand {
 
 /** Runs a plugin as a command: `-s URL -- /usr/bin/nats-hello --loud`. */
 export class PluginCommand extends RunsPlugin {
+  readonly impact = 'writes'
   static override args = {command: Args.string({...mayBeEmpty, required: true, multiple: true})}
 
   async run() {

@@ -1,6 +1,7 @@
 import {NatsCommand} from '../command.ts'
 import {CliError, describeError, Exit, ExitCode} from '../errors.ts'
 import type {confirmation, Given} from '../flags.ts'
+import {type Announcement, type LossPlan, reportForecasts} from '../jetstream/loss/announcement.ts'
 import type {Text} from '../output/gate.ts'
 import {shortList} from '../output/human.ts'
 
@@ -10,17 +11,18 @@ export type Step<R extends object> = {
   /** The output with --dry-run. */
   expected: R
   /** Makes the change, reports it, and returns the output. */
-  run: () => Promise<R>
+  run: (announcement: Announcement) => Promise<R>
+}
+
+type Change = LossPlan & {
+  /** False if nothing would change. */
+  isChange?: boolean
 }
 
 /** The change of several streams or consumers. */
-type Plan<R extends object> = {
+type Plan<R extends object> = Change & {
   /** Lists the streams or consumers. */
   table: Text
-  /** `delete 12 streams with 4,312 messages (1.2 MiB)` */
-  effect: string
-  /** False if nothing would change. */
-  isChange?: boolean
   steps: Step<R>[]
 }
 
@@ -29,10 +31,10 @@ type Flags = Given<typeof confirmation>
 /** Base of the commands that can change several streams or consumers at once. */
 export abstract class SeveralCommand extends NatsCommand {
   /** Asks for confirmation, and makes one change. @throws as preview */
-  protected async changeOne<R extends object>(effect: string, step: Step<R>, flags: Flags, isChange = true) {
-    if (flags['dry-run']) return this.preview(effect, step.expected, isChange)
-    await this.confirm(`Really ${effect}?`, flags)
-    return step.run()
+  protected async changeOne<R extends object>(change: Change, step: Step<R>, flags: Flags) {
+    if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
+    reportForecasts(change.forecasts ?? [], {warn: this.warn, notice: this.notice})
+    return this.preview(change.effect, step.expected, change.isChange)
   }
 
   /**
@@ -40,29 +42,30 @@ export abstract class SeveralCommand extends NatsCommand {
    *
    * @throws Exit (10) if --dry-run finds something to change; as runSteps
    */
-  protected async changeSeveral<R extends object>({table, effect, isChange = true, steps}: Plan<R>, flags: Flags) {
+  protected async changeSeveral<R extends object>(plan: Plan<R>, flags: Flags) {
+    const {table, effect, forecasts = [], isChange = true, steps} = plan
     this.announce(table, flags)
     if (flags['dry-run']) {
+      reportForecasts(forecasts, {warn: this.warn, notice: this.notice})
       this.log(`Would ${effect}`)
       const planned = steps.map(({expected}) => ({...expected, dry_run: true as const}))
       if (isChange) throw new Exit(ExitCode.Different, planned)
       return planned
     }
-    await this.confirm(`Really ${effect}?`, flags)
-    return this.runSteps(steps)
+    return this.runSteps(steps, await this.confirmChange(plan, flags))
   }
 
   /**
    * @throws CliError after a failure or an interrupt, with the output of the steps before; 9 if a step failed after
    *   others
    */
-  private async runSteps<R extends object>(steps: Step<R>[]): Promise<R[]> {
+  private async runSteps<R extends object>(steps: Step<R>[], announcement: Announcement): Promise<R[]> {
     const {interrupt} = this
     const done: R[] = []
     for (const {name, run} of steps) {
       try {
         interrupt.throwIfAborted()
-        done.push(await run())
+        done.push(await run(announcement))
       } catch (error) {
         const {message, hint, exitCode, stack} = describeError(error)
         if (stack) throw error

@@ -1,4 +1,4 @@
-import {type Context, emptyContext, shellWord} from '../connection/context/context.ts'
+import {type Context, emptyContext, READ_ONLY, shellWord} from '../connection/context/context.ts'
 import {
   contextInUse,
   findContext,
@@ -7,12 +7,12 @@ import {
   selectedContext,
 } from '../connection/context/store.ts'
 import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
+import {nameServer} from '../connection/target.ts'
 import {UsageError} from '../errors.ts'
 import {readIfExists} from '../files.ts'
 import {type FlagShape, flagTable, flagWord, shownFlag} from '../flag-words.ts'
 import {globalFlags} from '../flags.ts'
 import {isSecretName, MASK, maskSecrets} from '../secrets.ts'
-import {addressOf} from '../wire/server.ts'
 
 const FLAGS = flagTable(globalFlags)
 
@@ -69,11 +69,10 @@ export class ShellSettings {
     return contextInUse({})
   }
 
-  /** The name of the context, or the address of the server if it is not that of the context. */
+  /** The name of the context, or the address of the server if it is not that of the context, and whether it is read-only. */
   get place(): string {
-    const {context, server} = this.resolve()
-    const isOfContext = server.source.from === 'context' || server.source.from === 'default'
-    return context && isOfContext ? context : addressOf(server.value[0]!)
+    const settings = this.resolve()
+    return nameServer(settings) + (settings.readOnly ? READ_ONLY : '')
   }
 
   /** @throws UsageError for an invalid setting */

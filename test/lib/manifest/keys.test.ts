@@ -8,11 +8,11 @@ import {Bucket} from '../../../src/lib/jetstream/bucket/keys.ts'
 import {toJson} from '../../../src/lib/json.ts'
 import {currentValue} from '../../../src/lib/kv/read.ts'
 import {deleteKey, putValue} from '../../../src/lib/kv/write.ts'
-import {applyChanges} from '../../../src/lib/manifest/apply.ts'
 import {renderMarkdown} from '../../../src/lib/manifest/markdown.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
 import {readManifests} from '../../../src/lib/manifest/read.ts'
 import {renderChange, toRecord} from '../../../src/lib/manifest/render.ts'
+import {applyPlanned} from '../../support/apply.ts'
 import {atEnd, temporaryFolder} from '../../support/lifetime.ts'
 import {seeded} from '../../support/manifests.ts'
 import {startServer} from '../../support/server.ts'
@@ -51,9 +51,8 @@ describe('with a server', async () => {
   const connection = await openConnection(resolveSettings({server: url}, {}, undefined, '0'), {warn() {}, lost() {}})
   atEnd(() => closeConnection(connection))
   const api = new JetStreamApi(connection, {timeout: 5000})
-  const interrupt = new AbortController().signal
   const plan = async (text: string) => planChanges(api, await read(text), {})
-  const apply = async (text: string) => applyChanges(api, await plan(text), {interrupt, report() {}})
+  const apply = async (text: string) => applyPlanned(api, await plan(text))
   const storedIn = async (bucket: string, key: string) =>
     String((await currentValue(Bucket.assume(api, bucket), key)).value)
 
@@ -62,7 +61,9 @@ describe('with a server', async () => {
     const plans = [await plan(old)]
     await apply(old)
     plans.push(await plan('buckets: [{name: PLAN, keys: {a: changed, b: {env: SECRET}}}]'))
-    expect(plans.map((changes) => changes.map(({key, action}) => [key, action]))).toEqual([
+    expect(
+      plans.map((changes) => changes.map((change) => [change.kind === 'key' && change.key, change.action])),
+    ).toEqual([
       [
         [undefined, 'create'],
         ['a', 'create'],
@@ -87,8 +88,8 @@ describe('with a server', async () => {
     await deleteKey(bucket, 'gone')
     const changes = await plan('buckets: [{name: RACE, keys: {old: two, gone: two, fresh: two}}]')
     for (const key of ['old', 'fresh']) await putValue(bucket, key, Buffer.from('theirs'))
-    const outcomes = await applyChanges(api, changes, {interrupt, report() {}})
-    expect(outcomes.map(({change, ...outcome}) => [change.key, outcome])).toEqual([
+    const outcomes = await applyPlanned(api, changes)
+    expect(outcomes.map(({change, ...outcome}) => [change.kind === 'key' && change.key, outcome])).toEqual([
       ['fresh', {status: 'failed', error: 'it was created meanwhile', isTemporary: true}],
       ['gone', {status: 'done'}],
       ['old', {status: 'failed', error: 'it was changed meanwhile', isTemporary: true}],

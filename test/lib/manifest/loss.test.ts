@@ -5,8 +5,8 @@ import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {apiOver, ifFound, JetStreamApi, type Json} from '../../../src/lib/jetstream/api.ts'
 import {consumerInfo} from '../../../src/lib/jetstream/consumers.ts'
 import {streamInfo} from '../../../src/lib/jetstream/streams.ts'
-import {applyChanges} from '../../../src/lib/manifest/apply.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
+import {applyPlanned} from '../../support/apply.ts'
 import {connectTo, until} from '../../support/client.ts'
 import {atEnd} from '../../support/lifetime.ts'
 import {startServer} from '../../support/server.ts'
@@ -137,7 +137,7 @@ test('apply never deletes messages that its plan does not announce, whichever re
     const possible = planned.filter(({action}) => recreate || action !== 'recreate')
     const fault: Fault = {at: random.below(30), isLasting: random.chance(0.3), isReceived: random.chance(0.5)}
     const faulty = Object.assign(new FaultyApi(connection, {timeout: 100}), {fault})
-    await applyChanges(faulty, possible, {interrupt: new AbortController().signal, report: () => {}})
+    await applyPlanned(faulty, possible)
 
     const announced = possible.filter(({forbidden}) => !forbidden)
     const most = announced.reduce((sum, {messages}) => sum + Number(messages), 0)

@@ -2,8 +2,9 @@ import {describe, expect, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {JetStreamApi, type Json} from '../../../src/lib/jetstream/api.ts'
-import {applyChanges, type Outcome} from '../../../src/lib/manifest/apply.ts'
+import type {Outcome} from '../../../src/lib/manifest/apply.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
+import {applyPlanned} from '../../support/apply.ts'
 import {connectTo} from '../../support/client.ts'
 import {atEnd} from '../../support/lifetime.ts'
 import {startServer} from '../../support/server.ts'
@@ -60,7 +61,7 @@ async function recreate({
   const consumers = new Map([['C', {config: consumer}]])
   const changes = await planChanges(api, new Map([['S', {config: stream, consumers}]]), {})
   await planned?.()
-  const outcomes = await applyChanges(api, changes, {interrupt: new AbortController().signal, report: () => {}})
+  const outcomes = await applyPlanned(api, changes)
   return outcomes.find(({change}) => change.action === 'recreate')!
 }
 

@@ -7,13 +7,13 @@ import {differences} from '../../../src/lib/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import {listConsumers} from '../../../src/lib/jetstream/consumers.ts'
 import {listStreams} from '../../../src/lib/jetstream/streams.ts'
-import {applyChanges} from '../../../src/lib/manifest/apply.ts'
 import type {Change} from '../../../src/lib/manifest/change.ts'
 import {titleOf} from '../../../src/lib/manifest/defaults.ts'
 import {formatOf} from '../../../src/lib/manifest/export-files.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
 import {readManifests, type Wanted} from '../../../src/lib/manifest/read.ts'
 import {readStored} from '../../../src/lib/manifest/stored.ts'
+import {applyPlanned} from '../../support/apply.ts'
 import {connectTo} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {randomManifest, seeded} from '../../support/manifests.ts'
@@ -41,7 +41,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   }
   const apply = async (wanted: Wanted) => {
     const changes = await planChanges(api, wanted, {})
-    return applyChanges(api, changes, {interrupt: new AbortController().signal, report() {}})
+    return applyPlanned(api, changes)
   }
   /** Exports everything. Adds a warning to `lost` for settings that the format cannot express. */
   const exported = async (format: 'nats' | 'kubernetes', lost: string[] = []) => {

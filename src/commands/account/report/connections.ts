@@ -3,6 +3,7 @@ import {connectionFlags, connectionReport} from '../../../lib/server/connections
 import {ReportCommand, viewFlags} from '../../../lib/server/report.ts'
 
 export default class AccountReportConnections extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report the connections of an account'
   static override description =
     'The table shows the first 1,000 connections by --sort, unless --top changes that; JSON and CSV have all of them. Totals include all connections.'

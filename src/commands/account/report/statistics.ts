@@ -52,6 +52,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export default class AccountReportStatistics extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = "Report an account's usage per server"
   static override description = 'Servers without connections or leaf nodes of this account are omitted.'
   static override aliases = ['account:report:stats', 'account:report:statsz']

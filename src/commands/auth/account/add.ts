@@ -7,6 +7,7 @@ import {Args, examples, Flags, text, withFallbacks} from '../../../lib/flags.ts'
 import {askText, askYes} from '../../../lib/output/ask.ts'
 
 export default class AuthAccountAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create an account'
   static override description =
     'Users of an account see only messages of their account. Push the account to servers with the NATS resolver: `nats auth account push`.'

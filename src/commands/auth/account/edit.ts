@@ -6,6 +6,7 @@ import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class AuthAccountEdit extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit an account'
   static override description =
     'Settings without a flag are kept; --tags adds tags. Push the change to servers with the NATS resolver: `nats auth account push`.'

@@ -5,6 +5,7 @@ import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class AuthAccountInfo extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an account'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('SHOP')

@@ -6,6 +6,7 @@ import {examples, Flags} from '../../../lib/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 
 export default class AuthAccountLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List accounts'
   static override description = 'Unreadable files are reported on stderr.'
   static override aliases = ['list']

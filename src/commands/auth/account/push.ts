@@ -6,6 +6,7 @@ import {CliError, ExitCode} from '../../../lib/errors.ts'
 import {examples, Flags, force} from '../../../lib/flags.ts'
 
 export default class AuthAccountPush extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
     'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version. The exit code is 9 if some servers rejected it, and 1 if all did.'

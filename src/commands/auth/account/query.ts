@@ -6,6 +6,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, force, text} from '../../../lib/flags.ts'
 
 export default class AuthAccountQuery extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an account as stored on the servers'
   static override description = 'Needs a user of the system account, and servers with the NATS resolver.'
   static override aliases = ['pull']

@@ -4,6 +4,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, Flags, text} from '../../../lib/flags.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Generate an NKEY'
   static override description =
     'Prints the secret seed, or writes it to a private file. A curve key (x25519) encrypts and decrypts files; the other keys sign.'

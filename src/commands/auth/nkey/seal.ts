@@ -5,6 +5,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthNkeySeal extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Encrypt a file for the owner of a curve key'
   static override aliases = ['encrypt', 'enc']
   static override examples = examples('report.pdf me.xk you.pub --output for-you.sealed')

@@ -4,6 +4,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthNkeyShow extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show the public key of an NKEY'
   static override examples = examples('my.nk')
   static override args = {

@@ -4,6 +4,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthNkeySign extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Sign a file'
   static override description = 'Prints the Ed25519 signature in base64url without padding.'
   static override examples = examples('report.pdf my.nk')

@@ -5,6 +5,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthNkeyUnseal extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Decrypt a sealed file'
   static override aliases = ['open', 'decrypt', 'dec']
   static override examples = examples('report.sealed me.xk you.pub --output report.pdf --force')

@@ -5,6 +5,7 @@ import {CliError} from '../../../lib/errors.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Verify a signature'
   static override description = 'The exit code is 1 if the signature is not valid.'
   static override examples = examples('report.pdf report.sig my.nk')

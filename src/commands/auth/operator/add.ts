@@ -7,6 +7,7 @@ import {Args, examples, Flags} from '../../../lib/flags.ts'
 import {askText} from '../../../lib/output/ask.ts'
 
 export default class AuthOperatorAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create an operator'
   static override description =
     'An operator signs the accounts that servers trust. Keys and JWTs are stored in the folders of nsc. `nats auth init` creates everything a server needs in one step.'

@@ -9,6 +9,7 @@ import {readWhole} from '../../../lib/files.ts'
 import {Args, force, text} from '../../../lib/flags.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Back up an operator with its accounts, users and keys'
   static override description =
     'The private file contains all seeds. --key encrypts it for the owner of that curve key. An encrypted backup or one of the same operator is replaced, any other file only with --force.'

@@ -6,6 +6,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit an operator'
   static override description =
     'Settings without a flag are kept; an empty --account-server removes it. --service replaces all URLs, --tags adds tags. Servers read the operator JWT when they start: restart them with the new one.'

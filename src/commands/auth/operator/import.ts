@@ -8,6 +8,7 @@ import {UsageError} from '../../../lib/errors.ts'
 import {Args, examples} from '../../../lib/flags.ts'
 
 export default class AuthOperatorImport extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Import an operator'
   static override description =
     'Without a key, changes that need it are refused later: accounts can be signed by the identity key or a signing key, the operator only by its identity key.'

@@ -5,6 +5,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class AuthOperatorInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an operator'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('ACME')

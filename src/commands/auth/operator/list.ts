@@ -5,6 +5,7 @@ import {examples, Flags} from '../../../lib/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 
 export default class AuthOperatorList extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List operators'
   static override description = 'Unreadable files are reported on stderr.'
   static override aliases = ['ls']

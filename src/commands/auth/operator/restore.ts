@@ -6,6 +6,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, text} from '../../../lib/flags.ts'
 
 export default class AuthOperatorRestore extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Restore an operator from a backup'
   static override description = 'The exit code is 8 if the operator exists. The name comes from the JWT in the backup.'
   static override examples = examples('GONE gone.backup')

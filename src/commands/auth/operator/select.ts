@@ -6,6 +6,7 @@ import {pickName} from '../../../lib/output/ask.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
 
 export default class AuthOperatorSelect extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Select the default operator'
   static override examples = examples('ACME')
   static override args = {name: Args.string({description: 'Operator to select (default: choose from a list)'})}

@@ -13,6 +13,7 @@ import {askText} from '../../../lib/output/ask.ts'
 const MAX_PAYLOAD = 2 ** 20
 
 export default class AuthUserAdd extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a user'
   static override description =
     'In a terminal it prompts for the permitted subjects unless flags set them; --defaults allows everything. With --key the user has exactly the permissions of a role.'

@@ -8,6 +8,7 @@ import {CliError, UsageError} from '../../../lib/errors.ts'
 import {Args, duration, examples, Flags} from '../../../lib/flags.ts'
 
 export default class AuthUserCredential extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Write a credentials file for a user'
   static override description = 'Clients authenticate with this private file: `nats --creds FILE`, or in a context.'
   static override aliases = ['cred', 'creds']

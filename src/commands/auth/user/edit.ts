@@ -10,6 +10,7 @@ import {UsageError} from '../../../lib/errors.ts'
 import {examples, Flags, text} from '../../../lib/flags.ts'
 
 export default class AuthUserEdit extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit a user'
   static override description =
     'Settings without a flag are kept. A list of subjects replaces the existing one; --clear-permissions removes all of them first. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'

@@ -7,6 +7,7 @@ import {number} from '../../../lib/output/human.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 
 export default class AuthUserLs extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'List users'
   static override description = 'Unreadable files are reported on stderr.'
   static override aliases = ['list']

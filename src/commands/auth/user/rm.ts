@@ -7,6 +7,7 @@ import {usersOf} from '../../../lib/auth/store.ts'
 import {confirmation, examples, Flags} from '../../../lib/flags.ts'
 
 export default class AuthUserRm extends AccountCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove a user'
   static override description =
     'Existing credentials stay valid until they expire or are revoked. --revoke revokes them; push the account afterwards with `nats auth account push`. With --revoke, NAME can be the public key of a user without stored files.'

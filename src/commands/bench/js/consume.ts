@@ -2,6 +2,7 @@ import {KindCommand} from '../../../lib/bench/command.ts'
 import {jsConsume} from '../../../lib/bench/kinds/js-consume.ts'
 
 export default class BenchJsConsume extends KindCommand {
+  readonly impact = 'deletes'
   static override summary = 'Benchmark a durable consumer'
   static override description =
     'All clients share one durable consumer. Each keeps up to --batch messages requested, and requests more when half of them have arrived. Acknowledgements are sent in bulk.'

@@ -2,6 +2,7 @@ import {KindCommand} from '../../../lib/bench/command.ts'
 import {jsFetch} from '../../../lib/bench/kinds/js-fetch.ts'
 
 export default class BenchJsFetch extends KindCommand {
+  readonly impact = 'deletes'
   static override summary = 'Benchmark a durable consumer, batch by batch'
   static override description =
     'All clients share one durable consumer. Each fetches --batch messages, and the next batch when these have arrived. The latency is the time of one fetch.'

@@ -2,6 +2,7 @@ import {KindCommand} from '../../../lib/bench/command.ts'
 import {kvGet} from '../../../lib/bench/kinds/kv-get.ts'
 
 export default class BenchKvGet extends KindCommand {
+  readonly impact = 'reads'
   static override summary = 'Benchmark key-value reads'
   static override description =
     'Reads the keys 0, 1 and so on, which `nats bench kv put` writes. Each client reads one key at a time. A missing key counts as an error.'

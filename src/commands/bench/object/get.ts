@@ -2,6 +2,7 @@ import {KindCommand} from '../../../lib/bench/command.ts'
 import {objectGet} from '../../../lib/bench/kinds/object-get.ts'
 
 export default class BenchObjectGet extends KindCommand {
+  readonly impact = 'reads'
   static override summary = 'Benchmark object store downloads'
   static override description =
     'Downloads the objects 0, 1 and so on, which `nats bench object put` stores, and verifies their digests. Each client downloads one object at a time.'

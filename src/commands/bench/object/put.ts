@@ -3,6 +3,7 @@ import {objectPut} from '../../../lib/bench/kinds/object-put.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class BenchObjectPut extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Benchmark object store uploads'
   static override description =
     'Uploads the objects 0, 1 and so on. Each client uploads one object at a time, including its metadata. The bucket is created if it does not exist.'

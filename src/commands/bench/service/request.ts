@@ -3,6 +3,7 @@ import {serviceRequest} from '../../../lib/bench/kinds/service-request.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class BenchServiceRequest extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Benchmark requests to a service'
   static override description =
     'Each client sends one request at a time. Start the service first, for example with `nats bench service serve` on the same subject.'

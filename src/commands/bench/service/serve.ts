@@ -3,6 +3,7 @@ import {serviceServe} from '../../../lib/bench/kinds/service-serve.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class BenchServiceServe extends KindCommand {
+  readonly impact = 'writes'
   static override summary = 'Run a service for request benchmarks'
   static override description =
     'Runs until interrupted, or until it has answered --msgs requests. All clients share the requests in one queue group, like the instances of a service.'

@@ -7,6 +7,7 @@ import {unreachable} from '../../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Distribute consumer leaders evenly across servers'
   static override description = 'Balances only consumers that match the criteria, or all without criteria.'
   static override examples = examples('ORDERS', 'ORDERS --pull --replicas 3 --invert')

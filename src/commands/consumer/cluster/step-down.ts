@@ -6,6 +6,7 @@ import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/jetstream/cons
 import {all, consumerArgs} from '../../../lib/jetstream/pick.ts'
 
 export default class ConsumerClusterStepDown extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Elect a new consumer leader'
   static override aliases = ['elect', 'down', 'd'].map((name) => `consumer:cluster:${name}`)
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS DISPATCH']

@@ -9,6 +9,7 @@ import {archive, selection} from '../../../lib/system/flags.ts'
 import {answersOf, type Selection, type Servers} from '../../../lib/system/servers.ts'
 
 export default class ServerAccountInfo extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an account as a server sees it'
   static override description =
     'Shows its mappings, imports and exports. The numbers of connections and subscriptions are those of one server, selected by --host.'

@@ -1,7 +1,9 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {CliError, ExitCode, UsageError} from '../../../lib/errors.ts'
 import {Args, confirmation, examples} from '../../../lib/flags.ts'
-import {greatest, type Integer, plus} from '../../../lib/integers.ts'
+import {type Integer, plus} from '../../../lib/integers.ts'
+import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
+import {purgeAccount} from '../../../lib/jetstream/loss/requests.ts'
 import {isName} from '../../../lib/jetstream/name.ts'
 import {bytes, counted} from '../../../lib/output/human.ts'
 import {quote} from '../../../lib/secrets.ts'
@@ -13,6 +15,7 @@ import {delay} from '../../../lib/timer.ts'
 const POLL_MS = 100
 
 export default class ServerAccountPurge extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Delete all JetStream data of an account'
   static override examples = examples('OLD --force')
   static override args = {account: Args.string({required: true, description: 'Name or public key of the account'})}
@@ -27,13 +30,15 @@ export default class ServerAccountPurge extends NatsCommand {
     const servers = await this.servers()
     const id = await accountId(servers, account)
     const {streams, answered} = await streamsOfAccount(servers, id)
-    const size = bytes([...streams.values()].reduce(plus, 0))
-    const data = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${size}`
+    const total = (field: keyof Content) =>
+      [...streams.values()].reduce<Integer>((sum, one) => plus(sum, one[field]), 0)
+    const content = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
+    const data = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${content}`
     if (flags['dry-run']) return this.preview(`delete ${data}`, {account, initiated: true, streams: streams.size})
-    await this.confirm(`Really delete ${data}?`, flags)
+    const announcement = await this.confirmChange({effect: `delete ${data}`, streams: [ALL_STREAMS]}, flags)
 
     const api = await this.jetstream()
-    await api.request(`ACCOUNT.PURGE.${id}`)
+    await purgeAccount(api, id, announcement)
     this.log(`Purge operation on account ${account} initiated`)
     const left = await leftAfter(api.timeout, async () => {
       return (await streamsOfAccount(servers, id, answered)).streams.size
@@ -46,9 +51,9 @@ export default class ServerAccountPurge extends NatsCommand {
         hint: 'the servers continue to delete them; raise --timeout to wait longer',
         result,
       })
-    this.log(
-      streams.size === 0 ? 'It had no streams' : `Deleted ${counted(streams.size, 'stream')} of account ${account}`,
-    )
+    if (streams.size === 0) this.log('It had no streams')
+    else this.log(`Deleted ${counted(streams.size, 'stream')} of account ${account}`)
+    this.reportDeletion(`Deleted ${data}`)
     return result
   }
 }
@@ -63,10 +68,12 @@ async function leftAfter(timeout: number, count: () => Promise<number>): Promise
   }
 }
 
-const STREAMS = {stream_detail: [{name: '', state: {bytes: 0 as Integer}}]}
+type Content = {messages: Integer; bytes: Integer}
+
+const STREAMS = {stream_detail: [{name: '', state: {messages: 0, bytes: 0} as Content}]}
 
 /**
- * The size of each stream's largest replica, and the number of servers that responded.
+ * The content of each stream's largest replica, and the number of servers that responded.
  *
  * @param expect the number of running servers, if known
  * @throws CliError if there are several meta leaders
@@ -74,9 +81,10 @@ const STREAMS = {stream_detail: [{name: '', state: {bytes: 0 as Integer}}]}
 async function streamsOfAccount(servers: Servers, account: string, expect?: number) {
   const {answers} = await answersOf(servers, {kind: 'JSZ', options: {account, streams: true}, expect})
   metaGroupOf(answers)
-  const streams = new Map<string, Integer>()
+  const streams = new Map<string, Content>()
   for (const {data} of answers)
     for (const {stream_detail} of conform(data.account_details, [STREAMS]))
-      for (const {name, state} of stream_detail) streams.set(name, greatest(state.bytes, streams.get(name) ?? 0))
+      for (const {name, state} of stream_detail)
+        if (state.bytes >= (streams.get(name)?.bytes ?? 0)) streams.set(name, state)
   return {streams, answered: answers.length}
 }

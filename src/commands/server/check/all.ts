@@ -6,6 +6,7 @@ import {levelOf} from '../../../lib/diagnosis/check/run.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 
 export default class ServerCheckAll extends CheckCommand {
+  readonly impact = 'reads'
   static override summary = 'Run the checks in a file'
   static override description =
     'Runs all checks of a configuration file in parallel, for example in CI. The exit code is that of the worst result. See `nats help checks` for the format of the file, which `nats server check exporter` uses too.'

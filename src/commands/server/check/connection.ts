@@ -3,6 +3,7 @@ import {connection} from '../../../lib/diagnosis/check/connection.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckConnection extends commandOf(connection) {
+  readonly impact = 'reads'
   static override summary = 'Check connection and response times'
   static override aliases = ['server:check:conn']
   static override description =

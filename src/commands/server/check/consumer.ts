@@ -3,6 +3,7 @@ import {consumer} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckConsumer extends commandOf(consumer) {
+  readonly impact = 'reads'
   static override summary = 'Check a consumer'
   static override description =
     'Checks pending messages, acknowledgements and the last delivery. Thresholds can also be set in the metadata of the consumer, for example `io.nats.monitor.unprocessed-critical`; flags override them.'

@@ -3,6 +3,7 @@ import {deadLetters} from '../../../lib/diagnosis/check/dead-letters.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckDeadLetters extends commandOf(deadLetters) {
+  readonly impact = 'reads'
   static override summary = 'Check the number of dead letters'
   static override description =
     'Counts the messages that consumers gave up on, and that nobody has replayed or dropped since. Critical if no stream keeps them: see `nats dead-letters setup`.'

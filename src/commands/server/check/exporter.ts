@@ -9,6 +9,7 @@ import {examples, Flags, port, text, withFallbacks} from '../../../lib/flags.ts'
 const {format, namespace, outfile} = outputFlags('text')
 
 export default class ServerCheckExporter extends NatsCommand<{url: string}> {
+  readonly impact = 'reads'
   static override summary = 'Export check results to Prometheus'
   static override description =
     'Runs the checks of a configuration file on each request to /metrics. / shows the results as text. On SIGHUP, the file and ' +

@@ -2,6 +2,7 @@ import {commandOf} from '../../../lib/diagnosis/check/command.ts'
 import {jetstream} from '../../../lib/diagnosis/check/jetstream.ts'
 
 export default class ServerCheckJetStream extends commandOf(jetstream) {
+  readonly impact = 'reads'
   static override summary = "Check an account's JetStream usage"
   static override aliases = ['server:check:js']
   static override examples = ['<%= config.bin %> <%= command.id %> --store-warn 60 --store-critical 80']

@@ -3,6 +3,7 @@ import {message} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckMessage extends commandOf(message) {
+  readonly impact = 'reads'
   static override summary = 'Check the last message of a stream'
   static override examples = examples(
     '--stream ORDERS --age-warn 1h --age-critical 2h',

@@ -3,6 +3,7 @@ import {request} from '../../../lib/diagnosis/check/connection.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckRequest extends commandOf(request) {
+  readonly impact = 'writes'
   static override summary = 'Check a service by sending a request'
   static override aliases = ['server:check:req']
   static override examples = examples(

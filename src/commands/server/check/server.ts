@@ -3,6 +3,7 @@ import {server} from '../../../lib/diagnosis/check/servers.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckServer extends commandOf(server) {
+  readonly impact = 'reads'
   static override summary = 'Check a server'
   static override description =
     'Checks load, connections, uptime, security settings and certificates. Requires the system account.'

@@ -3,6 +3,7 @@ import {stream} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
 export default class ServerCheckStream extends commandOf(stream) {
+  readonly impact = 'reads'
   static override summary = 'Check a stream'
   static override description =
     'Checks messages, subjects, replicas and sources. The alerts for messages mean this many or fewer. Those for subjects mean this many or more, or fewer if --subjects-warn is above --subjects-critical. Thresholds can also be set in the metadata of the stream, for example `io.nats.monitor.msgs-critical`; flags override them.'

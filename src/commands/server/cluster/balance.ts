@@ -8,6 +8,7 @@ import {complete, noSuchServer} from '../../../lib/system/servers.ts'
 const TWO_MINUTES = 120_000
 
 export default class ServerClusterBalance extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Distribute client connections evenly across servers'
   static override description =
     'Closes connections on each server that has over 10 % more than the mean of its cluster, starting with those idle longest. Their clients reconnect to other servers; those that return to the same server are disconnected once more.'

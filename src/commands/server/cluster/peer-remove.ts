@@ -2,12 +2,18 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {NotFoundError} from '../../../lib/errors.ts'
 import {Args, confirmation, examples} from '../../../lib/flags.ts'
 import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
+import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
+import {removeServer} from '../../../lib/jetstream/loss/requests.ts'
+import {forecastRemovedServer} from '../../../lib/server/removal.ts'
 import {metaLeadership, readMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
 
+type Removed = {server: string; peer: string; running: boolean; removed: boolean; dry_run?: boolean}
+
 export default class ServerClusterPeerRemove extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove a lost server from the JetStream cluster'
   static override description =
-    'Its replicas are moved to other servers if there are enough. Do not remove a running server: it loses JetStream until it restarts.'
+    'Its replicas are moved to other servers if there are enough; streams with their only copy on it are lost. Do not remove a running server: it loses JetStream until it restarts.'
   static override aliases = ['rm', 'pr'].map((name) => `server:cluster:${name}`)
   static override examples = examples('n4 --force')
   static override args = {server: Args.string({required: true, description: 'Name or peer id of the server'})}
@@ -29,21 +35,17 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     const {name, peer} = found
     const running = group.running.includes(name)
     if (running) this.warn(`WARNING: ${name} is running: it will lose JetStream until it restarts`)
-    if (flags['dry-run'])
-      return this.preview(`remove server ${name} from the JetStream cluster`, {
-        server: name,
-        peer,
-        running,
-        removed: true,
-      })
-    await this.confirm(`Really remove server ${name} from the JetStream cluster?`, flags)
+    const forecasts = await forecastRemovedServer(servers, name, running)
+    const result: Removed = {server: name, peer, running, removed: true}
+    const effect = `remove server ${name} from the JetStream cluster`
+    const announcement = await this.confirmChange({effect, streams: [ALL_STREAMS], forecasts, result}, flags)
 
     const api = await this.jetstream()
     // A leader that removes itself cannot respond.
     if (name === group.leader) await stepDown(api, metaLeadership(servers, group.running.length), {notice: this.notice})
-    await api.request('SERVER.REMOVE', {peer: name, peer_id: peer})
+    await removeServer(api, found, announcement)
 
-    this.log(`Removed server ${name} from the JetStream cluster`)
-    return {server: name, peer, running, removed: true}
+    this.logDeletion(`Removed server ${name} from the JetStream cluster`)
+    return result
   }
 }

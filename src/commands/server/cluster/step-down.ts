@@ -6,6 +6,7 @@ import {tagsFlag} from '../../../lib/system/flags.ts'
 import {metaLeadership, readMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
 
 export default class ServerClusterStepDown extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Elect a new JetStream meta leader'
   static override description =
     'The current leader steps down. For a moment, streams and consumers cannot be created or deleted; messages are not affected. At a terminal it asks for confirmation.'

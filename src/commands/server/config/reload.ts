@@ -8,6 +8,7 @@ import {commandServer} from '../../../lib/system/requests.ts'
 import {answersOf, byNameOrId, type Selection, type Servers} from '../../../lib/system/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = "Reload a server's configuration"
   static override description =
     'It is an error (exit code 10) if the server has lost JetStream: version 2.10 disables it if it was enabled on the command line only.'

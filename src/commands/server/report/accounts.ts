@@ -44,6 +44,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export default class ServerReportAccounts extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on accounts'
   static override description =
     'Shows the connections and traffic of each account. With ACCOUNT, it reports the connections of that account.'

@@ -4,6 +4,7 @@ import {connectionFlags, connectionReport} from '../../../lib/server/connections
 import {ReportCommand, reportArgs, reportFlags} from '../../../lib/server/report.ts'
 
 export default class ServerReportConnections extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on client connections'
   static override description =
     `The table shows the first 1,000 connections by --sort, unless --top changes that; JSON and CSV have all of them. Totals include all connections.

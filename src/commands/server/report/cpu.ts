@@ -1,6 +1,7 @@
 import {UsageReport} from '../../../lib/server/report.ts'
 
 export default class ServerReportCpu extends UsageReport {
+  readonly impact = 'reads'
   static override summary = 'Report on CPU usage'
   static override description = 'In percent of one core.'
 

@@ -34,6 +34,7 @@ const byKind = (assets: Asset[]) => ({
 })
 
 export default class ServerReportDowngrade extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'List assets that block a downgrade'
   static override description =
     `Finds streams and consumers that older servers do not support; the exit code is 10 if there are any.

@@ -69,6 +69,7 @@ const COLUMNS: Columns<Row> = {
 const SORTS = {server: 'server', cluster: 'name'} as const
 
 export default class ServerReportGateways extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on gateways'
   static override aliases = ['server:report:super', 'server:report:gateway']
   static override examples = examples('', '--filter-name east --json')

@@ -28,6 +28,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export default class ServerReportHealth extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on server health'
   static override description =
     'Messages come from the servers unchanged. The exit code is 0 even if a server is unhealthy.'

@@ -19,6 +19,7 @@ const SORTS = {
 } as const
 
 export default class ServerReportJetstream extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on JetStream usage'
   static override description =
     'A star marks the meta leader, which places streams and consumers. The meta group needs more than half of its servers.'

@@ -52,6 +52,7 @@ const SORTS = {
 } as const
 
 export default class ServerReportLeafnodes extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on leaf node connections'
   static override description = 'The spoke of a connection is the leaf node; the other side is the hub.'
   static override aliases = ['server:report:leaf', 'server:report:leafz']

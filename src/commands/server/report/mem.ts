@@ -2,6 +2,7 @@ import {bytes} from '../../../lib/output/human.ts'
 import {UsageReport} from '../../../lib/server/report.ts'
 
 export default class ServerReportMem extends UsageReport {
+  readonly impact = 'reads'
   static override summary = 'Report on memory usage'
 
   /** Bytes, by server name. */

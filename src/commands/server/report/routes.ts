@@ -64,6 +64,7 @@ const SORTS = {
 } as const
 
 export default class ServerReportRoutes extends ReportCommand {
+  readonly impact = 'reads'
   static override summary = 'Report on cluster routes'
   static override aliases = ['server:report:route']
   static override examples = examples('', '--sort out-bytes --top 10')

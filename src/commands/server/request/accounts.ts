@@ -3,6 +3,7 @@ import type {Accountz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestAccounts extends ServerRequest<Accountz> {
+  readonly impact = 'reads'
   static override summary = 'Request account details (accountz)'
   static override aliases = ['server:request:accountz', 'server:request:acct']
   static override examples = examples('', '1 --account APP')

@@ -22,6 +22,7 @@ const SORTS = [
 const STATES = {open: 0, closed: 1, all: 2}
 
 export default class ServerRequestConnections extends ServerRequest<Connz> {
+  readonly impact = 'reads'
   static override summary = 'Request connection details (connz)'
   static override aliases = ['server:request:conn', 'server:request:connz']
   static override examples = examples(

@@ -3,6 +3,7 @@ import type {Gatewayz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
+  readonly impact = 'reads'
   static override summary = 'Request gateway details (gatewayz)'
   static override aliases = ['server:request:gateway', 'server:request:gwy', 'server:request:gatewayz']
   static override examples = examples('', '0 C1 --filter-account APP')

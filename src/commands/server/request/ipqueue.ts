@@ -3,6 +3,7 @@ import type {Ipqueuesz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
 
 export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
+  readonly impact = 'reads'
   static override summary = 'Request internal queue details (ipqueuesz)'
   static override aliases = ['server:request:ipq', 'server:request:ipqueuesz']
   static override examples = examples('--no-all', '--filter "JetStream API queue"')

@@ -3,6 +3,7 @@ import type {Healthz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz> {
+  readonly impact = 'reads'
   static override summary = 'Request health details (healthz)'
   static override aliases = ['server:request:healthz']
   static override examples = examples('', '--account APP --stream ORDERS')

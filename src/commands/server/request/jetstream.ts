@@ -5,6 +5,7 @@ import type {Answer} from '../../../lib/system/answer.ts'
 import {conform} from '../../../lib/system/conform.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
+  readonly impact = 'reads'
   static override summary = 'Request JetStream details (jsz)'
   static override aliases = ['server:request:jsz', 'server:request:js']
   static override examples = examples('', '--all > jetstream.ndjson', '--account APP --streams --stream-leader')

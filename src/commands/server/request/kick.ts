@@ -11,6 +11,7 @@ const {archive: _, ...flags} = requestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}
 
 export default class ServerRequestKick extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Disconnect a client'
   static override description =
     '`nats server report connections` shows the id of a client (CID). Most clients reconnect, to another server if there is one.'

@@ -3,6 +3,7 @@ import type {Leafz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestLeafnodes extends ServerRequest<Leafz> {
+  readonly impact = 'reads'
   static override summary = 'Request leaf node details (leafz)'
   static override aliases = ['server:request:leaf', 'server:request:leafz']
   static override examples = examples('', '--subscriptions --cluster C1')

@@ -12,6 +12,7 @@ import {complete} from '../../../lib/system/servers.ts'
 const SECOND = 1e9
 
 export default class ServerRequestProfile extends NatsCommand<Written> {
+  readonly impact = 'reads'
   static override summary = 'Request a Go profile'
   static override description =
     'Writes a file for each server, for `go tool pprof`. A cpu profile takes one second. Archives contain goroutine profiles for --level 1 and 2, and the others without --level.'

@@ -3,6 +3,7 @@ import type {Raftz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
 
 export default class ServerRequestRaft extends ServerRequest<Raftz> {
+  readonly impact = 'reads'
   static override summary = 'Request Raft group details (raftz)'
   static override aliases = ['server:request:raftz']
   static override examples = examples('', '--group _meta_ | jq .server.name')

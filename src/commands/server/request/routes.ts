@@ -3,6 +3,7 @@ import type {Routez} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestRoutes extends ServerRequest<Routez> {
+  readonly impact = 'reads'
   static override summary = 'Request route details (routez)'
   static override aliases = ['server:request:route', 'server:request:routez']
   static override examples = examples('', '--subscriptions --name n1')

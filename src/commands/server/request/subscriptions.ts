@@ -3,6 +3,7 @@ import type {Subsz} from '../../../lib/server/answers.ts'
 import {pagedFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 
 export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
+  readonly impact = 'reads'
   static override summary = 'Request subscription details (subsz)'
   static override aliases = ['server:request:sub', 'server:request:subsz']
   static override examples = examples('', '--detail --filter-account APP --filter-subject orders.new')

@@ -3,6 +3,7 @@ import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 import type {Varz} from '../../../messages/monitoring.ts'
 
 export default class ServerRequestVariables extends ServerRequest<Varz> {
+  readonly impact = 'reads'
   static override summary = 'Request server details (varz)'
   static override aliases = ['server:request:var', 'server:request:varz']
   static override examples = examples('', '--name n1 | jq .data.max_payload')

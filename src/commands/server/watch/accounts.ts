@@ -87,6 +87,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export default class ServerWatchAccounts extends WatchCommand<Round> {
+  readonly impact = 'reads'
   static override summary = 'Watch account activity'
   static override aliases = ['server:watch:account', 'server:watch:acct']
   static override examples = examples('--sort sentb', '--interval 1m --json')

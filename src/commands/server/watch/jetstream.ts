@@ -66,6 +66,7 @@ const COLUMNS: Columns<ReturnType<typeof withApiColumns<Row>>> = {
 }
 
 export default class ServerWatchJetstream extends WatchCommand<Round> {
+  readonly impact = 'reads'
   static override summary = 'Watch JetStream activity'
   static override description = 'A * marks the meta leader.'
   static override aliases = ['server:watch:js', 'server:watch:jsz']

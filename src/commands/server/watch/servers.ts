@@ -74,6 +74,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export default class ServerWatchServers extends WatchCommand<Round> {
+  readonly impact = 'reads'
   static override summary = 'Watch server load'
   static override aliases = ['server:watch:server', 'server:watch:srv']
   static override examples = examples('--sort cpu', '--interval 1m --json')

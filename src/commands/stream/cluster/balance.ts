@@ -7,6 +7,7 @@ import {streamGroup} from '../../../lib/jetstream/streams.ts'
 import {findFlags, findStreams} from '../../../lib/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Distribute stream leaders evenly across servers'
   static override description = 'Without filters, all streams are balanced.'
   static override examples = examples('', '--cluster "^east" --replicas 3 --invert')

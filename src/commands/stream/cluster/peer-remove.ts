@@ -1,16 +1,24 @@
 import {NatsCommand} from '../../../lib/command.ts'
+import {shellWord} from '../../../lib/connection/context/context.ts'
 import {CliError, NotFoundError, UsageError} from '../../../lib/errors.ts'
 import {Args, confirmation} from '../../../lib/flags.ts'
 import {peersOf} from '../../../lib/jetstream/cluster-info.ts'
+import type {LossPlan} from '../../../lib/jetstream/loss/announcement.ts'
+import {forecastRemovedReplica} from '../../../lib/jetstream/loss/replicas.ts'
+import {removeReplica} from '../../../lib/jetstream/loss/requests.ts'
 import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../../lib/jetstream/streams.ts'
 import {pickName} from '../../../lib/output/ask.ts'
+import {counted} from '../../../lib/output/human.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
 
+type Removed = {stream: string; peer: string; removed: boolean; dry_run?: boolean}
+
 export default class StreamClusterPeerRemove extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Move a stream replica off a server'
   static override description =
-    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal.'
+    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force.'
   static override aliases = ['stream:cluster:pr']
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS east-2 --force']
   static override args = {stream: streamArg, peer: Args.string({description: 'Server that holds the replica'})}
@@ -21,18 +29,30 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const peer = args.peer ?? (await this.pickPeer(stream))
-    const result = {stream, peer, removed: true}
-    if (flags['dry-run']) {
-      if (!(await this.peers(stream)).includes(peer))
-        throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)
-      return this.preview(`remove peer "${peer}" from Stream ${stream}`, result)
+    const result: Removed = {stream, peer, removed: true}
+    if (flags['dry-run'] && !(await this.peers(stream)).includes(peer)) {
+      throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)
     }
-    if (isInputTerminal()) await this.confirm(`Really remove peer ${peer} from Stream ${stream}?`, flags)
+    const forecast = await forecastRemovedReplica(api, stream, peer)
+    if (forecast.isOnlyCopy && !flags.force && !flags['dry-run']) {
+      const loss = forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
+      throw new CliError(this.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`), {
+        hint: `add replicas first: nats stream edit ${shellWord(stream)} --replicas 3; --force removes it with its messages`,
+      })
+    }
+    const plan: LossPlan = {
+      effect: `remove peer "${peer}" from Stream ${stream}`,
+      question: `Really remove peer ${peer} from Stream ${stream}?`,
+      forecasts: [forecast],
+      asks: 'on a terminal',
+      result,
+    }
+    const announcement = await this.announceLoss(plan, flags)
 
     this.notice(`Removing peer "${peer}"`)
-    await api.request(`STREAM.PEER.REMOVE.${stream}`, {peer})
+    await removeReplica(api, stream, peer, announcement)
 
-    this.notice(`Requested removal of peer "${peer}"`)
+    this.reportDeletion(`Requested removal of peer "${peer}"`)
     return result
   }
 
@@ -45,7 +65,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   private async peers(stream: string): Promise<string[]> {
     const {cluster} = await streamInfo(await this.jetstream(), stream)
     const peers = peersOf(cluster)
-    if (!cluster?.leader || peers.length === 0) throw new CliError(`stream "${stream}" is not clustered`)
+    if (!cluster?.name || !cluster.leader) throw new CliError(`stream "${stream}" is not clustered`)
     return [cluster.leader, ...peers.map(({name}) => name)]
   }
 }

@@ -6,6 +6,7 @@ import {streamGroup, streamInfo} from '../../../lib/jetstream/streams.ts'
 import {renderStreamInfo} from '../../../lib/stream/info.ts'
 
 export default class StreamClusterStepDown extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Elect a new stream leader'
   static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map((name) => `stream:cluster:${name}`)
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']

@@ -1,5 +1,6 @@
 import {applyBucketOptions, createBucket} from '../../jetstream/bucket/config.ts'
 import {type BucketKind, bucketInfo, KV, OBJECT, streamOf} from '../../jetstream/bucket/kind.ts'
+import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {type StreamConfig, type StreamInfo, subjectPages} from '../../jetstream/streams.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
@@ -25,15 +26,19 @@ export const setUpPuttingObjects = (context: SetupContext): Promise<Setup> => {
 }
 
 /** Finds or creates the bucket. An existing one is used unchanged. */
-async function setUpPutting({plan, api, warn}: SetupContext, kind: BucketKind, config: StreamConfig): Promise<Setup> {
+async function setUpPutting(
+  {plan, api, announcement, warn}: SetupContext,
+  kind: BucketKind,
+  config: StreamConfig,
+): Promise<Setup> {
   const {name, purge} = plan.bucket!
   const found = await ifFound(bucketInfo(api, kind, name))
   const different = Object.entries(COMPARED)
     .filter(([field]) => found && config[field] !== undefined && config[field] !== found.config[field])
     .map(([field, title]) => `${title} ${found!.config[field]}`)
   if (different.length > 0) warn(`Using the existing bucket ${name} unchanged: ${different.join(', ')}`)
-  const info = found ?? (await createBucket(api, kind, config))
-  if (purge) await api.request(`STREAM.PURGE.${info.config.name}`)
+  const info = found ?? (await createBucket(api, kind, config, announcement))
+  if (purge) await purgeStream(api, info.config.name, {}, announcement)
   return {facts: factsOf(info, 0), stream: info.config}
 }
 

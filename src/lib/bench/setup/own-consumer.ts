@@ -2,6 +2,7 @@ import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../../errors.ts'
 import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
 import {type ConsumerConfig, type ConsumerInfo, consumerInfoIfPermitted} from '../../jetstream/consumers.ts'
+import {deleteConsumer, sendConsumer} from '../../jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
 import type {Setup, SetupContext} from '../workload/workload.ts'
@@ -26,12 +27,13 @@ const MAX_OWNER_WAIT_MS = 500
  * Creates the durable consumer that all clients share. It is created again for each run, and deleted at the end. If
  * another benchmark uses `nats-bench`, the consumer is called `nats-bench-2`, and so on.
  */
-export async function setUpOwnConsumer({plan, api, warn}: SetupContext, stream: string): Promise<Setup> {
+export async function setUpOwnConsumer(context: SetupContext, stream: string): Promise<Setup> {
+  const {plan, api, warn} = context
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
   const subscription = connection.subscribe(inbox, {callback: (error, request) => void (!error && request.respond())})
   const config = {...configOf(plan), metadata: {[OWNER]: inbox}}
-  const name = await createUnused(api, stream, config)
+  const name = await createUnused(context, stream, config)
   if (name !== OWN_CONSUMER) warn(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
   // The first run reads with the consumer that was just created.
   let isNew = true
@@ -39,28 +41,29 @@ export async function setUpOwnConsumer({plan, api, warn}: SetupContext, stream: 
     facts: {consumer: {...config, name}},
     async beforeRun() {
       if (!isNew) {
-        await remove(api, stream, name)
-        await create(api, stream, name, config)
+        await remove(context, stream, name)
+        await create(context, stream, name, config)
       }
       isNew = false
     },
     async close() {
-      await remove(api, stream, name)
+      await remove(context, stream, name)
       subscription.unsubscribe()
     },
   }
 }
 
 /** Creates the consumer with the first name that no other benchmark uses, and returns this name. */
-async function createUnused(api: JetStreamApi, stream: string, config: ConsumerConfig): Promise<string> {
+async function createUnused(context: SetupContext, stream: string, config: ConsumerConfig): Promise<string> {
+  const {api} = context
   for (let number = 1; ; number++) {
     const name = number === 1 ? OWN_CONSUMER : `${OWN_CONSUMER}-${number}`
     const found = await ifFound(consumerInfoIfPermitted(api, stream, name))
     if (found && (await isInUse(api, found))) continue
     // A benchmark that was killed left it behind.
-    if (found) await remove(api, stream, name)
+    if (found) await remove(context, stream, name)
     try {
-      await create(api, stream, name, config)
+      await create(context, stream, name, config)
       return name
     } catch (error) {
       // Another benchmark created it in the meantime.
@@ -83,14 +86,14 @@ async function isInUse({connection}: JetStreamApi, {config, num_waiting}: Consum
   }
 }
 
-async function create(api: JetStreamApi, stream: string, name: string, config: ConsumerConfig): Promise<void> {
-  const filter = config.filter_subject ? `.${config.filter_subject}` : ''
+async function create(
+  {api, announcement}: SetupContext,
+  stream: string,
+  name: string,
+  config: ConsumerConfig,
+): Promise<void> {
   const request = (config: ConsumerConfig) =>
-    api.request(`CONSUMER.CREATE.${stream}.${name}${filter}`, {
-      stream_name: stream,
-      config: {...config, name, durable_name: name},
-      action: 'create',
-    })
+    sendConsumer(api, stream, {...config, name, durable_name: name}, announcement, 'create')
   try {
     await request(config)
   } catch (error) {
@@ -101,8 +104,8 @@ async function create(api: JetStreamApi, stream: string, name: string, config: C
   }
 }
 
-const remove = (api: JetStreamApi, stream: string, name: string) =>
-  ifFound(api.request(`CONSUMER.DELETE.${stream}.${name}`))
+const remove = ({api, announcement}: SetupContext, stream: string, name: string) =>
+  ifFound(deleteConsumer(api, stream, name, announcement))
 
 function configOf({consumer, clients, batch = 1, idleTimeout}: BenchmarkSettings): ConsumerConfig {
   const {acks = 'explicit', filter = []} = consumer!

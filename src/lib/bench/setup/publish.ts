@@ -1,10 +1,11 @@
 import {headers} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, NotFoundError} from '../../errors.ts'
 import type {Integer} from '../../integers.ts'
-import {isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
+import {isNotFound, JetStreamApi} from '../../jetstream/api.ts'
+import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../jetstream/make-stream.ts'
 import {checkVersion, jetstreamVersion, newerThan, type Requirement} from '../../jetstream/requirements.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
+import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
 import {matcher} from '../../message/subject.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
@@ -42,7 +43,8 @@ const BATCHES = {
  * @param batch the kind of batches that the stream has to allow
  * @throws NotFoundError; CliError if the stream does not accept the subject or this way of publishing
  */
-export async function setUpStream({plan, api}: SetupContext, batch?: keyof typeof BATCHES): Promise<Setup> {
+export async function setUpStream(context: SetupContext, batch?: keyof typeof BATCHES): Promise<Setup> {
+  const {plan, api, announcement} = context
   const {persistAsync, purge} = plan.stream!
   const batches = batch && BATCHES[batch]
   const version = await jetstreamVersion(api)
@@ -50,21 +52,22 @@ export async function setUpStream({plan, api}: SetupContext, batch?: keyof typeo
     ...(batches ? [batches.needs] : []),
     ...(persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
   ])
-  const {config} = await findOrCreate(plan, api, version)
+  const {config} = await findOrCreate(context, version)
   if (batches && !config[batches.field])
     throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
       hint: `nats stream edit ${config.name} ${batches.flag} allows them`,
     })
-  if (purge) await api.request(`STREAM.PURGE.${config.name}`)
+  if (purge) await purgeStream(api, config.name, {}, announcement)
   return {facts: {}, stream: config}
 }
 
-async function findOrCreate(plan: BenchmarkSettings, api: JetStreamApi, version: string): Promise<StreamInfo> {
+async function findOrCreate(context: SetupContext, version: string): Promise<StreamInfo> {
+  const {plan, api, announcement} = context
   const {name, create, persistAsync} = plan.stream!
   const found = await ifFound(streamInfo(api, name))
   const isAsync = persistAsync || found?.config.persist_mode === 'async'
-  if (found) return create ? adapt(found, newConfig(plan, version, isAsync), plan, api) : checkAccepts(found, plan, api)
-  if (create) return createStream(api, newConfig(plan, version, isAsync))
+  if (found) return create ? adapt(found, newConfig(plan, version, isAsync), context) : checkAccepts(found, plan, api)
+  if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
   throw new NotFoundError(
     `stream ${name} does not exist`,
     `create it with --create, or select another one with --stream`,
@@ -98,8 +101,7 @@ function newConfig(plan: BenchmarkSettings, version: string, isAsync: boolean): 
 async function adapt(
   found: StreamInfo,
   wanted: StreamConfig,
-  plan: BenchmarkSettings,
-  api: JetStreamApi,
+  {plan, api, announcement}: SetupContext,
 ): Promise<StreamInfo> {
   const before = found.config
   const {storage, num_replicas: replicas, name, subjects = []} = before
@@ -114,7 +116,7 @@ async function adapt(
     )
   if (!isOwn) return checkAccepts(found, plan, api)
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects!]
-  return updateStream(api, before, {...before, ...wanted, subjects: all})
+  return updateStream(api, before, {...before, ...wanted, subjects: all}, announcement)
 }
 
 async function checkAccepts(found: StreamInfo, plan: BenchmarkSettings, api: JetStreamApi): Promise<StreamInfo> {
@@ -164,13 +166,18 @@ const sampleOf = ({subject, subjects}: BenchmarkSettings): string =>
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
 
+/** The streams that store a subject, as far as the user may know and JetStream responds. */
+export async function findStoringStreams(api: JetStreamApi, subject: string): Promise<string[]> {
+  const brief = new JetStreamApi(api.connection, {prefix: api.prefix, timeout: Math.min(MAX_WAIT_MS, api.timeout)})
+  return streamNames(brief, subject).catch(() => [])
+}
+
 /** Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the stream. */
 export async function warnIfStored({plan, api, warn}: SetupContext): Promise<Setup> {
   const {jetstream} = api.connection.info as {jetstream?: boolean}
   if (!jetstream || plan.way === 'request') return {facts: {}}
   const subject = plan.subjects === undefined && plan.way === undefined ? plan.subject! : `${plan.subject}.>`
-  const answer = await api.request('STREAM.NAMES', {subject}, Math.min(MAX_WAIT_MS, api.timeout)).catch(() => undefined)
-  const names = Array.isArray(answer?.streams) ? answer.streams.map(String) : []
+  const names = await findStoringStreams(api, subject)
   if (names.length > 0) warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
   return {facts: {}}
 }

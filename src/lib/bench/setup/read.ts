@@ -1,5 +1,6 @@
 import {CliError, NotFoundError} from '../../errors.ts'
 import {type ConsumerConfig, consumerInfo, isPush} from '../../jetstream/consumers.ts'
+import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {readDirectMessage} from '../../jetstream/read/direct-message.ts'
 import {checkFeatures} from '../../jetstream/requirements.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
@@ -10,7 +11,7 @@ import {setUpOwnConsumer} from './own-consumer.ts'
 import {ifFound} from './publish.ts'
 
 /** Finds the stream, and purges it with --purge. @throws NotFoundError */
-async function findStream({plan, api}: SetupContext): Promise<StreamInfo> {
+async function findStream({plan, api, announcement}: SetupContext): Promise<StreamInfo> {
   const {name, purge} = plan.stream!
   const found = await ifFound(streamInfo(api, name))
   if (!found)
@@ -18,7 +19,7 @@ async function findStream({plan, api}: SetupContext): Promise<StreamInfo> {
       `stream ${name} does not exist`,
       `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
     )
-  if (purge) await api.request(`STREAM.PURGE.${name}`)
+  if (purge) await purgeStream(api, name, {}, announcement)
   return found
 }
 

@@ -1,4 +1,6 @@
 import {NotFoundError} from '../../errors.ts'
+import {OBJECT, streamOf} from '../../jetstream/bucket/kind.ts'
+import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {decodeHeaders} from '../../message/headers.ts'
 import {findMeta, findStored} from '../../object/meta.ts'
 import {putObject} from '../../object/put.ts'
@@ -108,6 +110,8 @@ export function putObjects(options: WorkloadOptions): Workload {
   const {size, bucket} = plan
   const {name: bucketName, chunkSize} = bucket!
   const source = zeros(size)
+  // The command has announced the objects of others that are replaced. Threads and agents only get the plan.
+  const announcement = Announcement.forOwnData(streamOf(OBJECT, bucketName))
   return forObjects(options, keysOf(options), async ({signal, tally}, name) => {
     const before = await findStored(client.api, bucketName, name)
     await putObject(
@@ -115,6 +119,7 @@ export function putObjects(options: WorkloadOptions): Workload {
       source,
       {bucket: bucketName, name, chunkSize, before},
       {
+        announcement,
         signal,
         progress: (stored) => tally.reached(stored / size),
         warn(text) {

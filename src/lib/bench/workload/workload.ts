@@ -1,6 +1,7 @@
 import type {Settings} from '../../connection/settings.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import type {ConsumerConfig} from '../../jetstream/consumers.ts'
+import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import type {BenchmarkSettings, Member} from '../plan.ts'
@@ -110,5 +111,7 @@ export type SetupContext = {
   plan: BenchmarkSettings
   /** Uses the connection of the coordinator. */
   api: JetStreamApi
+  /** Covers the stream or bucket of the plan. */
+  announcement: Announcement
   warn(text: string): void
 }

@@ -32,17 +32,23 @@ export const emptyContext = {
   windows_ca_certs_match: null as string[] | null,
   /** The default of `--decode`. Not a setting of the Go client, which ignores it. */
   decode: '',
+  /** Whether commands that write or delete are refused. The Go client ignores this, too. */
+  read_only: false,
 }
 
 /** The settings of a context. An object from a file may have unknown keys, which must be kept. */
 export type Context = typeof emptyContext
 
+/** Follows the name of a read-only context in lists and prompts. */
+export const READ_ONLY = ' (read-only)'
+
 export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
 
 /** Writes a context like the Go client, which escapes &, <, > and ends the file without a newline. */
 export function contextToText(context: Context): string {
-  const {decode, ...settings} = {...emptyContext, ...context}
-  const text = JSON.stringify(decode === '' ? settings : {...settings, decode}, undefined, 2)
+  const {decode, read_only, ...settings} = {...emptyContext, ...context}
+  const own = {decode: decode || undefined, read_only: read_only || undefined}
+  const text = JSON.stringify({...settings, ...own}, undefined, 2)
   return text.replace(/[&<>\u2028\u2029]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
@@ -69,7 +75,11 @@ export function contextFromText(
   throw fail(`, line ${before.split('\n').length}: "${wrong}" must be ${TYPES[wrong] ?? 'text'}`)
 }
 
-const TYPES: {[key: string]: string} = {windows_ca_certs_match: 'a list of texts, or null', tls_first: 'true or false'}
+const TYPES: {[key: string]: string} = {
+  windows_ca_certs_match: 'a list of texts, or null',
+  tls_first: 'true or false',
+  read_only: 'true or false',
+}
 
 const hasType = (key: keyof Context, value: unknown): boolean =>
   key === 'windows_ca_certs_match'

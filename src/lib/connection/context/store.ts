@@ -88,6 +88,12 @@ export function contextInUse(flags: {context?: string; 'no-context'?: boolean}):
   return named ? findContext(named) : readSelectedContext()
 }
 
+/** Whether the user asked for a context by its name. `nats shell` sets NATS_CONTEXT also for the selected one. */
+export function isContextNamed(flags: {context?: string}): boolean {
+  const {NATS_CONTEXT: named, [KEPT]: kept} = process.env
+  return Boolean(flags.context || (named && !kept))
+}
+
 /** The variable with the context of `nats shell`. The shell keeps using it if its file or the selection changes. */
 const KEPT = 'NATS_SHELL_CONTEXT'
 /** The context applies only while NATS_CONTEXT is `named`, so that a program can still choose another one. */

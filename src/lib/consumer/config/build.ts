@@ -5,7 +5,9 @@ import type {JetStreamApi} from '../../jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../jetstream/config/consumer-fields.ts'
 import {configNeeds, isZero, sameValue} from '../../jetstream/config/fields.ts'
 import {serverMetadata} from '../../jetstream/config/metadata.ts'
-import {type ConsumerConfig, type ConsumerInfo, consumerInfo, isPush, readConsumer} from '../../jetstream/consumers.ts'
+import {type ConsumerConfig, type ConsumerInfo, consumerInfo, isPush} from '../../jetstream/consumers.ts'
+import type {Announcement} from '../../jetstream/loss/announcement.ts'
+import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {checkName} from '../../jetstream/name.ts'
 import {checkFeatures, ignored} from '../../jetstream/requirements.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
@@ -133,16 +135,14 @@ export async function putConsumer(
   api: JetStreamApi,
   stream: string,
   config: ConsumerConfig,
+  announcement: Announcement,
   action?: 'create' | 'update',
 ): Promise<ConsumerInfo> {
   const name = config.name || config.durable_name || randomName()
   checkName('consumer', name)
   const needs = configNeeds(config, CONSUMER_FIELDS)
   await checkFeatures(api, needs)
-  // With the filter in the subject of the request, the server can check permissions.
-  const filter = config.filter_subject ? `.${config.filter_subject}` : ''
-  const request = {stream_name: stream, config: {...config, name}, ...(action ? {action} : {})}
-  const saved = readConsumer(await api.request(`CONSUMER.CREATE.${stream}.${name}${filter}`, request))
+  const saved = await sendConsumer(api, stream, {...config, name}, announcement, action)
   const info = await pauseUntilAsWanted(api, saved, config, action)
   const missing = ignored(needs, configNeeds(info.config, CONSUMER_FIELDS))
   if (missing.length === 0) return info

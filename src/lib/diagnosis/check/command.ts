@@ -97,8 +97,8 @@ export abstract class CheckCommand extends NatsCommand {
 }
 
 /** Creates the base class of the command for a check. */
-export const commandOf = <F extends Interfaces.FlagInput>(check: Check<F>) =>
-  class SingleCheck extends CheckCommand {
+export function commandOf<F extends Interfaces.FlagInput>(check: Check<F>) {
+  abstract class SingleCheck extends CheckCommand {
     static override flags = {...check.flags, ...commonFlags}
 
     async run() {
@@ -124,3 +124,5 @@ export const commandOf = <F extends Interfaces.FlagInput>(check: Check<F>) =>
       )
     }
   }
+  return SingleCheck
+}

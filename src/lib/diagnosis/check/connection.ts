@@ -1,7 +1,7 @@
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {credentialClaims} from '../../connection/credentials.ts'
 import {flushWithin} from '../../connection/flush.ts'
-import {CliError, describeError, failure} from '../../errors.ts'
+import {CliError, describeError, failure, UsageError} from '../../errors.ts'
 import {Flags, mayBeEmpty, readPattern, text, withFallbacks} from '../../flags.ts'
 import {smallest} from '../../integers.ts'
 import {parseHeaders} from '../../message/headers.ts'
@@ -109,6 +109,7 @@ export const request = defineCheck({
     )
     const ofTime = limitsOf(options, 'response-warn', 'response-critical')
     return ready(subject, async (target) => {
+      if (target.settings.readOnly) throw new UsageError('not checked: requests are not sent in read-only mode')
       const {message, rtt} = await ask(await target.connection(), outgoing, target.timeout)
       const values = (name: string) =>
         (message.headers ?? []).flatMap(([other, value]) => (other.toLowerCase() === name.toLowerCase() ? [value] : []))

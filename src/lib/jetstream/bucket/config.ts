@@ -4,6 +4,7 @@ import {ApiError, type JetStreamApi} from '../api.ts'
 import {type Conversions, changesByFlags, checkConfig, differences, type Fields} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream, checkTransforms, STREAM_FIELDS} from '../config/stream-fields.ts'
+import type {Announcement} from '../loss/announcement.ts'
 import {createStream, updateStream} from '../make-stream.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
 import type {BucketOptions} from './flags.ts'
@@ -51,10 +52,18 @@ const CLIENT_SPECIFIC = ['deny_delete', 'allow_direct', 'duplicate_window']
  *
  * @throws CliError (8) that names the differences if the bucket exists with other settings; as createStream
  */
-export async function createBucket(api: JetStreamApi, kind: BucketKind, config: StreamConfig): Promise<StreamInfo> {
+export async function createBucket(
+  api: JetStreamApi,
+  kind: BucketKind,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<StreamInfo> {
   checkConfig(config, BUCKET_FIELDS)
   try {
-    return await withCluster(api, await createStream(api, config, {requestWindow: true, fields: BUCKET_FIELDS}))
+    return await withCluster(
+      api,
+      await createStream(api, config, announcement, {requestWindow: true, fields: BUCKET_FIELDS}),
+    )
   } catch (error) {
     if (!(error instanceof ApiError) || error.errCode !== NAME_IN_USE) throw error
   }
@@ -74,10 +83,15 @@ export async function createBucket(api: JetStreamApi, kind: BucketKind, config: 
 }
 
 /** Updates a bucket, unless nothing differs. @throws as updateStream */
-export async function updateBucket(api: JetStreamApi, before: StreamInfo, config: StreamConfig): Promise<StreamInfo> {
+export async function updateBucket(
+  api: JetStreamApi,
+  before: StreamInfo,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<StreamInfo> {
   checkConfig(config, BUCKET_FIELDS)
   if (differences(before.config, config, BUCKET_FIELDS).length === 0) return before
-  return withCluster(api, await updateStream(api, before.config, config, BUCKET_FIELDS))
+  return withCluster(api, await updateStream(api, before.config, config, announcement, BUCKET_FIELDS))
 }
 
 /** Adds the name of the server, which servers without a cluster omit after a change. */

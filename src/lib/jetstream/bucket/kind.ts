@@ -1,11 +1,13 @@
 import {forEachConcurrently} from '../../concurrent.ts'
 import {NotFoundError, UsageError} from '../../errors.ts'
 import {confirmation, Flags} from '../../flags.ts'
-import {type Integer, integerOf} from '../../integers.ts'
+import type {Integer} from '../../integers.ts'
 import {pickName} from '../../output/ask.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {quote} from '../../secrets.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
+import type {Announcement} from '../loss/announcement.ts'
+import {purgeStream} from '../loss/requests.ts'
 import {infoForRemoval, removeStream} from '../remove.ts'
 import {type StreamInfo, streamInfo, streamNames} from '../streams.ts'
 
@@ -97,8 +99,13 @@ export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: st
   ofBucket(kind, bucket, infoForRemoval(api, streamOf(kind, bucket)))
 
 /** As removeStream. @throws NotFoundError (3) if there is no such bucket */
-export const removeBucket = (api: JetStreamApi, kind: BucketKind, bucket: string, shown: StreamInfo | undefined) =>
-  ofBucket(kind, bucket, removeStream(api, streamOf(kind, bucket), shown))
+export const removeBucket = (
+  api: JetStreamApi,
+  kind: BucketKind,
+  bucket: string,
+  shown: StreamInfo | undefined,
+  announcement: Announcement,
+) => ofBucket(kind, bucket, removeStream(api, streamOf(kind, bucket), shown, announcement))
 
 /** The JSON output of commands that delete a bucket. */
 export const removedBucket = (bucket: string, info: StreamInfo | undefined) => ({
@@ -119,13 +126,11 @@ export async function purgeSubjects(
   kind: BucketKind,
   bucket: string,
   requests: {filter: string; seq?: Integer}[],
+  announcement: Announcement,
 ): Promise<Integer[]> {
   const counts = requests.map((): Integer => 0)
   await forEachConcurrently(requests.entries(), CONCURRENCY, async ([i, request]) => {
-    // The server treats 1 as no limit and would remove everything.
-    if (request.seq !== undefined && request.seq <= 1) return
-    const purging = api.request(`STREAM.PURGE.${streamOf(kind, bucket)}`, request)
-    counts[i] = integerOf((await ofBucket(kind, bucket, purging)).purged)
+    counts[i] = await ofBucket(kind, bucket, purgeStream(api, streamOf(kind, bucket), request, announcement))
   })
   return counts
 }

@@ -6,6 +6,7 @@ import type {Text} from '../../output/gate.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {compare, parseSemVer} from '../../wire/internals.ts'
 import {ApiError, isObject, type JetStreamApi, type Json} from '../api.ts'
+import {type Announcement, type Forecast, type LossPlan, reportForecasts, toLossRecord} from '../loss/announcement.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {
@@ -61,26 +62,18 @@ export type Subject<T, Info> = {
   identity: Identity
   about: About
   build: (config: T) => T
-  plan: (config: T) => Promise<Edit>
-  update: (config: T) => Promise<Info>
-}
-
-/** What an edit deletes. */
-type Edit = {
-  /** `deletes 5 messages` */
-  losses: string[]
-  record: object
-  /** @throws CliError (8) if the stream or consumer was changed since the plan */
-  check: () => Promise<void>
+  forecast: (config: T) => Promise<Forecast>
+  update: (config: T, announcement: Announcement) => Promise<Info>
 }
 
 type Reporter = {
   /** Shows the differences. */
   announce: (text: Text) => void
+  /** Gets the warnings of a dry run. */
   warn: (text: string) => void
   notice: (text: string) => void
   /** Throws if the user declines. */
-  confirm: (question: string) => Promise<void>
+  confirm: (plan: LossPlan) => Promise<Announcement>
 }
 
 /**
@@ -95,7 +88,7 @@ export async function changeConfig<T extends Json, Info>(
   {file, interactive, 'dry-run': dryRun}: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
   report: Reporter,
 ): Promise<Info | undefined> {
-  const {title, before, fields, identity, build, plan, update} = subject
+  const {title, before, fields, identity, build, update} = subject
   const change = async (edited: T): Promise<Info | undefined> => {
     const config = build(edited)
     checkConfig(config, fields)
@@ -105,13 +98,15 @@ export async function changeConfig<T extends Json, Info>(
       return undefined
     }
     report.announce(await renderDifferences(changes, fields))
-    const {losses, record, check} = await plan(config)
-    for (const loss of losses) report.warn(`WARNING: ${title}: ${loss}`)
-    const result = {differences: changes, ...record}
-    if (dryRun) throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
-    await report.confirm(`Really edit ${title}?`)
-    await check()
-    return update(config)
+    const forecast = await subject.forecast(config)
+    if (dryRun) {
+      reportForecasts([forecast], report)
+      const result = {differences: changes, ...toLossRecord(forecast.loss)}
+      throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
+    }
+    // The editor can be open for a long time.
+    if (interactive) await forecast.recheck?.()
+    return update(config, await report.confirm({effect: `edit ${title}`, forecasts: [forecast]}))
   }
 
   if (interactive) return editConfig(api, subject, change)

@@ -1,12 +1,15 @@
 import {type FileHandle, open} from 'node:fs/promises'
 import {setTimeout as delay} from 'node:timers/promises'
 import {CliError, describeError, ExitCode, UsageError} from '../../errors.ts'
+import {minus} from '../../integers.ts'
 import {ApiError, ifFound, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {applyFlags} from '../../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
+import type {Announcement} from '../../jetstream/loss/announcement.ts'
+import {beginRestore} from '../../jetstream/loss/requests.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import type {Text} from '../../output/gate.ts'
-import {duration} from '../../output/human.ts'
+import {counted, duration, number} from '../../output/human.ts'
 import {Progress} from '../../output/progress.ts'
 import {flush} from '../../output/stdout.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -25,6 +28,7 @@ type Reporter = {
   /** Aborts the restore. */
   signal: AbortSignal
   progress?: boolean
+  announcement: Announcement
 }
 
 /**
@@ -56,6 +60,11 @@ export async function restoreWithProgress(api: JetStreamApi, folder: string, bac
   const seconds = Math.round((performance.now() - started) / 1000)
   log(`Restored stream "${config.name}" in ${duration(seconds * 1000)}\n`)
   log(renderStreamInfo(info))
+  const missing = minus(backup.state.messages, info.state.messages)
+  if (missing > 0) {
+    const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
+    report.warn(`WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`)
+  }
   return info
 }
 
@@ -63,11 +72,11 @@ async function transfer(
   api: JetStreamApi,
   {folder, file, size}: {folder: string; file: FileHandle; size: number},
   backup: Description,
-  {log, notice, warn, signal, progress: showProgress}: Reporter,
+  {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
 ): Promise<StreamInfo> {
   const {name} = backup.config
   signal.throwIfAborted()
-  const upload = startUpload(api, await openUpload(api, backup))
+  const upload = startUpload(api, await openUpload(api, backup, announcement))
   const interrupt = () => upload.fail(signal.reason)
   signal.addEventListener('abort', interrupt)
   let progress: Progress | undefined
@@ -106,9 +115,9 @@ async function transfer(
 }
 
 /** Requests a subject to send the archive to. */
-async function openUpload(api: JetStreamApi, {config, state}: Description): Promise<string> {
-  const {name} = config
-  const {deliver_subject} = await api.request(`STREAM.RESTORE.${name}`, {config, state}).catch((error) => {
+async function openUpload(api: JetStreamApi, backup: Description, announcement: Announcement): Promise<string> {
+  const {name} = backup.config
+  const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
     const hint = `the restore may have started: check \`nats stream info ${name}\` before you retry`
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})

@@ -2,6 +2,8 @@ import {setTimeout as delay} from 'node:timers/promises'
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, isDenied} from '../../errors.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../jetstream/api.ts'
+import {Announcement} from '../../jetstream/loss/announcement.ts'
+import {deleteStream} from '../../jetstream/loss/requests.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Description} from './folder.ts'
@@ -102,7 +104,7 @@ async function removeStream(
   if (!found && wasComplete && !(verdict instanceof Error))
     throw new CliError('the server may still be restoring the archive')
   // This is also necessary if no stream was found: a cluster would create one later.
-  const deletion = api.request(`STREAM.DELETE.${name}`, undefined, Math.max(timeout, RESPONSE_MS))
+  const deletion = deleteStream(api, name, Announcement.forOwnData(name), Math.max(timeout, RESPONSE_MS))
   return (await ifFound(deletion)) !== undefined
 }
 

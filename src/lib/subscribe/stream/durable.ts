@@ -2,13 +2,9 @@ import {isDenied, UsageError} from '../../errors.ts'
 import {isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {Pull} from '../../jetstream/consume/pull.ts'
 import {Push} from '../../jetstream/consume/push.ts'
-import {
-  type ConsumerInfo,
-  consumerInfo,
-  consumerInfoIfPermitted,
-  isPush,
-  readConsumer,
-} from '../../jetstream/consumers.ts'
+import {type ConsumerInfo, consumerInfo, consumerInfoIfPermitted, isPush} from '../../jetstream/consumers.ts'
+import {Announcement} from '../../jetstream/loss/announcement.ts'
+import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {deliverPolicy} from '../../jetstream/read/ordered.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
@@ -59,8 +55,7 @@ async function createDurable(api: JetStreamApi, stream: string, name: string, fl
   const start = startOf(flags)
   const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
   const config = {name, durable_name: name, ack_policy: 'explicit', ...deliverPolicy(start), ...filter}
-  const subject = `CONSUMER.CREATE.${stream}.${name}${'lastPerSubject' in start ? '.>' : ''}`
-  return readConsumer(await api.request(subject, {stream_name: stream, config, action: 'create'}))
+  return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
 }
 
 export type DurableOptions = {

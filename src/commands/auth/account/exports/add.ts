@@ -9,6 +9,7 @@ import {Args, examples, Flags} from '../../../../lib/flags.ts'
 const RESPONSES: Record<string, string> = {one: 'Singleton', many: 'Stream', chunked: 'Chunked'}
 
 export default class AuthAccountExportsAdd extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Export a subject to other accounts'
   static override description =
     'Other accounts receive messages of an exported stream, and send requests to an exported service.'

@@ -5,6 +5,7 @@ import {operatorFlag} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountExportsEdit extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit an export'
   static override description = 'Settings without a flag are kept; empty text clears a setting.'
   static override aliases = ['update']

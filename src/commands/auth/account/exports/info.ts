@@ -4,6 +4,7 @@ import {accountArg} from '../../../../lib/auth/select.ts'
 import {Args, examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountExportsInfo extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an export'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('"ev.>" SHOP')

@@ -6,6 +6,7 @@ import {examples} from '../../../../lib/flags.ts'
 import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
 
 export default class AuthAccountExportsKv extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Export a key-value bucket to other accounts'
   static override description =
     'Other accounts can read and write keys, but not change or delete the bucket. They import it with `nats auth account imports kv`.'

@@ -5,6 +5,7 @@ import {examples} from '../../../../lib/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
 export default class AuthAccountExportsLs extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'List the exports of an account'
   static override aliases = ['list']
   static override examples = examples('SHOP')

@@ -4,6 +4,7 @@ import {operatorFlag} from '../../../../lib/auth/select.ts'
 import {confirmation, examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountExportsRm extends AccountCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove an export'
   static override aliases = ['remove', 'delete']
   static override examples = examples('"ev.>" SHOP --force')

@@ -16,6 +16,7 @@ import {checkSubject} from '../../../../lib/message/subject.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 
 export default class AuthAccountImportsAdd extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Import a subject from another account'
   static override description =
     'If the other account is stored here, its export is checked, and a required activation token is created.'

@@ -13,6 +13,7 @@ import {operatorFlag} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountImportsEdit extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Edit an import'
   static override description = 'Settings without a flag are kept.'
   static override aliases = ['update']

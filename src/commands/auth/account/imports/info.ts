@@ -5,6 +5,7 @@ import {accountArg} from '../../../../lib/auth/select.ts'
 import {Args, examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountImportsInfo extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'Show an import'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('"shop.>" BUYER')

@@ -7,6 +7,7 @@ import {Args, examples} from '../../../../lib/flags.ts'
 import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
 
 export default class AuthAccountImportsKv extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Import a key-value bucket from another account'
   static override description =
     'Users access the bucket with the prefix: `nats kv get BUCKET KEY --js-api-prefix PREFIX`. The other account exports it with `nats auth account exports kv`.'

@@ -8,6 +8,7 @@ import {renderTable} from '../../../../lib/output/table.ts'
 const HEAD = ['Name', 'Kind', 'Source', 'Local Subject', 'Remote Subject', 'Allows Tracing', 'Sharing Connection Info']
 
 export default class AuthAccountImportsLs extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List the imports of an account'
   static override aliases = ['list']
   static override examples = examples('BUYER')

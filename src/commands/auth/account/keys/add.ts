@@ -12,6 +12,7 @@ import {Args, examples, filterFlag} from '../../../../lib/flags.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Create a role (scoped signing key)'
   static override description =
     'Create users with it: `nats auth user add NAME ACCOUNT --key ROLE`. Everything not restricted by a flag is allowed.'

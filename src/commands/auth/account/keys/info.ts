@@ -5,6 +5,7 @@ import {accountArg, findRole} from '../../../../lib/auth/select.ts'
 import {Args, examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountKeysInfo extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a role and its permissions'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('SHOP service')

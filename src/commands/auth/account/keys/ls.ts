@@ -6,6 +6,7 @@ import {number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
 export default class AuthAccountKeysLs extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'List roles and signing keys'
   static override aliases = ['list']
   static override examples = examples('SHOP')

@@ -6,6 +6,7 @@ import {confirmation, examples, text} from '../../../../lib/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
 
 export default class AuthAccountKeysRm extends AccountCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove a role or signing key'
   static override description = 'Its users can no longer connect after `nats auth account push`.'
   static override aliases = ['remove', 'delete']

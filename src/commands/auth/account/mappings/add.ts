@@ -17,6 +17,7 @@ import {askText} from '../../../../lib/output/ask.ts'
 import {quote} from '../../../../lib/secrets.ts'
 
 export default class AuthAccountMappingsAdd extends AccountCommand {
+  readonly impact = 'writes'
   static override summary = 'Add a subject mapping'
   static override description =
     'Each target receives its share of the messages in percent; the rest stays on the original subject. Test the functions of targets with `nats server mappings`. --config reads a YAML or JSON file: `SOURCE: [{subject: TARGET, weight: 20, cluster: CLUSTER}]`.'

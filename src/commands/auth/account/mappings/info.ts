@@ -4,6 +4,7 @@ import {accountArg} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountMappingsInfo extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'Show a subject mapping'
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('SHOP old.orders')

@@ -5,6 +5,7 @@ import {examples} from '../../../../lib/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
 export default class AuthAccountMappingsLs extends AccountCommand {
+  readonly impact = 'reads'
   static override summary = 'List subject mappings'
   static override aliases = ['list']
   static override examples = examples('SHOP')

@@ -5,6 +5,7 @@ import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
 import {confirmation, examples} from '../../../../lib/flags.ts'
 
 export default class AuthAccountMappingsRm extends AccountCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove a subject mapping'
   static override aliases = ['remove', 'delete']
   static override examples = examples('SHOP old.orders')

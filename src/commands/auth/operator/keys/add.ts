@@ -5,6 +5,7 @@ import {NatsCommand} from '../../../../lib/command.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class AuthOperatorKeysAdd extends NatsCommand {
+  readonly impact = 'writes'
   static override summary = 'Create an operator signing key'
   static override description =
     'Restart the servers with the new operator JWT: until then they reject accounts signed with this key.'

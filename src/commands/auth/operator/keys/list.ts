@@ -4,6 +4,7 @@ import {NatsCommand} from '../../../../lib/command.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class AuthOperatorKeysList extends NatsCommand {
+  readonly impact = 'reads'
   static override summary = 'List operator signing keys'
   static override aliases = ['ls']
   static override examples = examples('ACME')

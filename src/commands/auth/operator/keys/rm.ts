@@ -6,6 +6,7 @@ import {Args, confirmation, examples} from '../../../../lib/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
 
 export default class AuthOperatorKeysRm extends NatsCommand {
+  readonly impact = 'deletes'
   static override summary = 'Remove an operator signing key'
   static override description = 'Servers started with the new operator JWT reject accounts signed with this key.'
   static override aliases = ['delete']

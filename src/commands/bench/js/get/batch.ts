@@ -2,6 +2,7 @@ import {KindCommand} from '../../../../lib/bench/command.ts'
 import {jsGetBatch} from '../../../../lib/bench/kinds/js-get-batch.ts'
 
 export default class BenchJsGetBatch extends KindCommand {
+  readonly impact = 'reads'
   static override summary = 'Benchmark direct gets in batches'
   static override description =
     'Each client reads a part of the stream with batched direct gets, which need server 2.11 and a stream that allows direct gets. The latency is the time of one batch.'

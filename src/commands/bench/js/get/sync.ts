@@ -2,6 +2,7 @@ import {KindCommand} from '../../../../lib/bench/command.ts'
 import {jsGetSync} from '../../../../lib/bench/kinds/js-get-sync.ts'
 
 export default class BenchJsGetSync extends KindCommand {
+  readonly impact = 'reads'
   static override summary = 'Benchmark direct gets, one at a time'
   static override description =
     'Each client reads a part of the stream by sequence, with direct gets if the stream allows them.'

@@ -3,6 +3,8 @@ import {jsPubAsync} from '../../../../lib/bench/kinds/js-pub-async.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class BenchJsPubAsync extends KindCommand {
+  readonly impact = 'writes'
+  override readonly impactOfFlags = {purge: 'deletes'} as const
   static override summary = 'Benchmark asynchronous publishing to a stream'
   static override description =
     'Each client has up to --batch messages (at most 64 MiB) waiting for an acknowledgement. Messages that are not acknowledged are sent again and counted as retries; their latency includes all attempts.'

@@ -3,6 +3,8 @@ import {jsPubAtomic} from '../../../../lib/bench/kinds/js-pub-atomic.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class BenchJsPubAtomic extends KindCommand {
+  readonly impact = 'writes'
+  override readonly impactOfFlags = {purge: 'deletes'} as const
   static override summary = 'Benchmark atomic batch publishing'
   static override aliases = ['bench:js:pub:batch']
   static override description =

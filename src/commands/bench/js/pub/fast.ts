@@ -3,6 +3,8 @@ import {jsPubFast} from '../../../../lib/bench/kinds/js-pub-fast.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class BenchJsPubFast extends KindCommand {
+  readonly impact = 'writes'
+  override readonly impactOfFlags = {purge: 'deletes'} as const
   static override summary = 'Benchmark fast batch publishing'
   static override description =
     'The stream stores messages as they arrive and acknowledges periodically. Needs server 2.14.'

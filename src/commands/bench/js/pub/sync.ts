@@ -3,6 +3,8 @@ import {jsPubSync} from '../../../../lib/bench/kinds/js-pub-sync.ts'
 import {examples} from '../../../../lib/flags.ts'
 
 export default class BenchJsPubSync extends KindCommand {
+  readonly impact = 'writes'
+  override readonly impactOfFlags = {purge: 'deletes'} as const
   static override summary = 'Benchmark synchronous publishing to a stream'
   static override description =
     'Each client waits for the acknowledgement of a message before it publishes the next one.'

@@ -16,6 +16,7 @@ const CLIENT = 'Nats-Request-Info'
 type Round = {time: string; requests: ReturnType<RequestCounts['list']>}
 
 export default class ServerWatchApiRequests extends WatchCommand<Round> {
+  readonly impact = 'reads'
   static override summary = 'Watch JetStream API requests'
   static override aliases = ['server:watch:api:req']
   static override examples = examples('--account APP', '--no-record-consumer --rate 10s')

@@ -1,0 +1,57 @@
+import {CliError, ExitCode} from '../../errors.ts'
+import {type Integer, minus} from '../../integers.ts'
+import {number} from '../../output/human.ts'
+import {ifFound, type JetStreamApi, type Json} from '../api.ts'
+import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
+import {differences} from '../config/fields.ts'
+import {withoutServerMetadata} from '../config/metadata.ts'
+import {STREAM_FIELDS} from '../config/stream-fields.ts'
+import {consumerInfo} from '../consumers.ts'
+import {type StreamInfo, streamInfo} from '../streams.ts'
+import {estimateLoss} from './estimate.ts'
+import type {Loss} from './loss.ts'
+import type {ConsumerOperation, StreamOperation} from './operation.ts'
+
+export const conflict = (message: string) => new CliError(message, {exitCode: ExitCode.Conflict})
+
+/**
+ * Checks that the server still has the state for which a change was planned. The API has no conditional requests, so
+ * call this immediately before the change.
+ *
+ * @returns the stream, unless it does not exist yet
+ * @throws CliError (8) if another client changed the configuration; as checkAsAnnounced
+ */
+export async function checkUnchanged(
+  api: JetStreamApi,
+  operation: StreamOperation | ConsumerOperation,
+  announced: Loss,
+): Promise<StreamInfo | undefined> {
+  const {kind, stream, consumer, before} = operation
+  const info = await ifFound(streamInfo(api, stream))
+  const existing = consumer === undefined ? info : await ifFound(consumerInfo(api, stream, consumer))
+  if (!before && existing) throw conflict('it was created meanwhile')
+  if (before && !(info && existing && isSameConfig(kind, existing.config, before))) {
+    throw conflict('it was changed meanwhile')
+  }
+
+  checkAsAnnounced(await estimateLoss(api, operation, info), announced)
+  return info
+}
+
+/** @throws CliError (8) if far more would be deleted than was announced */
+export function checkAsAnnounced(loss: Loss, announced: Loss): void {
+  if (isFarMore(loss.messages, announced.messages)) {
+    const numbers = `${number(loss.messages)}, not ${number(announced.messages)}`
+    throw conflict(`it received messages meanwhile: this would delete ${numbers}`)
+  }
+  if (loss.positions > announced.positions) throw conflict('it got consumers meanwhile, which this deletes')
+}
+
+/** Whether more than twice as many are deleted as announced. A busy stream always has a few more. */
+const isFarMore = (found: Integer, announced: Integer): boolean => minus(found, announced) > announced
+
+/** Compares configurations without the metadata that servers add, because it is missing in lists of streams. */
+export function isSameConfig(kind: 'stream' | 'consumer', one: Json, other: Json): boolean {
+  const fields = kind === 'stream' ? STREAM_FIELDS : CONSUMER_FIELDS
+  return differences(withoutServerMetadata(one), withoutServerMetadata(other), fields).length === 0
+}

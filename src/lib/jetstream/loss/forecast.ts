@@ -1,0 +1,76 @@
+import {ifFound, ifPermitted, type JetStreamApi} from '../api.ts'
+import {type ConsumerConfig, consumerInfo} from '../consumers.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
+import type {Forecast} from './announcement.ts'
+import {checkAsAnnounced, checkUnchanged} from './check.ts'
+import {estimateDeletedConsumers, isTemporary} from './consumers.ts'
+import {estimateLoss} from './estimate.ts'
+import {type Loss, NO_LOSS} from './loss.ts'
+import {describeLoss, type Operation} from './operation.ts'
+import {estimateOriginLoss, listOrigins} from './origins.ts'
+
+/** A user may be permitted to make a change, but not to read the stream. */
+const DENIED: Loss = {...NO_LOSS, unchecked: 'whether this deletes messages: not permitted to read the stream'}
+
+/**
+ * Finds out what the server will remove because of an operation, for a command to announce.
+ *
+ * @param title what is changed: `Stream ORDERS`
+ */
+export async function forecastLoss(api: JetStreamApi, title: string, operation: Operation): Promise<Forecast> {
+  const estimate = async () => estimateLoss(api, operation, await ifFound(streamInfo(api, operation.stream)))
+  const loss = await ifPermitted(estimate())
+  if (!loss) return toForecast(title, operation, DENIED)
+
+  const recheck = async () => {
+    if (operation.action === 'reset') checkAsAnnounced(await estimate(), loss)
+    else await checkUnchanged(api, operation, loss)
+  }
+  return {...toForecast(title, operation, loss), recheck}
+}
+
+type Subject = {stream: string; action: string; consumer?: string}
+
+export function toForecast(title: string, subject: Subject, loss: Loss): Forecast {
+  return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
+}
+
+/** Creating a stream that exists changes nothing, so only a new one with a mirror or sources can delete something. */
+export async function forecastNewStream(api: JetStreamApi, config: StreamConfig): Promise<Forecast> {
+  const title = `Stream ${config.name}`
+  const operation = {kind: 'stream', stream: config.name, action: 'create', after: config} as const
+  const isHarmless = listOrigins(config).length === 0 || (await ifPermitted(ifFound(streamInfo(api, config.name))))
+  return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
+}
+
+/** Creating a consumer that exists updates it. */
+export async function forecastSavedConsumer(
+  api: JetStreamApi,
+  stream: string,
+  config: ConsumerConfig,
+): Promise<Forecast> {
+  const name = config.name || config.durable_name
+  const title = `Consumer ${stream} > ${name ?? '(ephemeral)'}`
+  const subject = {kind: 'consumer', stream, consumer: name ?? ''} as const
+  const creation = {...subject, action: 'create', after: config} as const
+  const hasFilter = Boolean(config.filter_subject || config.filter_subjects?.length)
+  if (!hasFilter && !isTemporary(config)) return toForecast(title, creation, NO_LOSS)
+
+  const existing = name ? await ifPermitted(ifFound(consumerInfo(api, stream, name))) : undefined
+  if (existing) return forecastLoss(api, title, {...subject, action: 'update', before: existing.config, after: config})
+  return isTemporary(config) ? forecastLoss(api, title, creation) : toForecast(title, creation, NO_LOSS)
+}
+
+/** The messages that are deleted with some consumers. @param info undefined if the stream cannot be read */
+export function forecastDeletedConsumers(stream: string, info: StreamInfo | undefined, count: number): Forecast {
+  const unknown = {...NO_LOSS, unchecked: 'whether this deletes messages: the stream cannot be read'}
+  const loss = info ? {...estimateDeletedConsumers(info, count), positions: 0} : unknown
+  return toForecast(`Stream ${stream}`, {stream, action: 'delete'}, loss)
+}
+
+/** What other streams lose if a stream is deleted. */
+export async function forecastDeletedStream(api: JetStreamApi, info: StreamInfo): Promise<Forecast> {
+  const {config} = info
+  const operation = {kind: 'stream', stream: config.name, action: 'delete', before: config} as const
+  return toForecast(`Stream ${config.name}`, operation, await estimateOriginLoss(api, operation, info))
+}

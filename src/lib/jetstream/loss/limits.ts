@@ -1,0 +1,83 @@
+import {half, type Integer, isInteger, least, minus, plus} from '../../integers.ts'
+import type {JetStreamApi} from '../api.ts'
+import {getMessage} from '../read/get.ts'
+import {isServerAtLeast} from '../requirements.ts'
+import {type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import {atMost, exactly, type Loss, mergeLosses} from './loss.ts'
+
+/** The maximum number of subjects whose messages are counted. */
+export const MAX_SUBJECTS = 100_000
+/** The first release that was tested and deletes nothing because of a limit with `discard: new`. */
+const KEEPS_WITH_DISCARD_NEW = '2.10.27'
+/** Messages that expire within this time (ms) of planning are announced, too. */
+const EXPIRING_SOON = 10 * 60_000
+
+/** What servers delete from a stream after its update, as tested with 2.9, 2.10 and 2.15. */
+export async function estimateNewLimits(api: JetStreamApi, info: StreamInfo, after: StreamConfig): Promise<Loss> {
+  const {config, state} = info
+  const {messages} = state
+  // Consumers without a threshold get that of the stream, at the latest when the server starts again.
+  const isLimited = isLower(after.consumer_limits?.inactive_threshold, config.consumer_limits?.inactive_threshold)
+  const found: Loss[] = [{messages: 0, positions: isLimited ? state.consumer_count : 0}]
+  if (messages === 0) return mergeLosses(found, messages)
+
+  const hasTooMany = isExceeded(after.max_msgs, messages)
+  const isTooLarge = isExceeded(after.max_bytes, state.bytes)
+  if ((hasTooMany || isTooLarge) && (await discardsOld(api, after))) {
+    if (hasTooMany) found.push(exactly(minus(messages, after.max_msgs!)))
+    if (isTooLarge) found.push(atMost(messages, 'older messages'))
+  }
+  // Older servers delete these later: when the next message of the subject arrives, or when they start.
+  if (isLower(after.max_msgs_per_subject, config.max_msgs_per_subject)) {
+    const excess = await countAboveLimit(api, info, after.max_msgs_per_subject)
+    found.push(excess === undefined ? atMost(messages, 'older messages') : exactly(excess))
+  }
+  if (isLower(after.max_age, config.max_age)) {
+    found.push(atMost(await countExpiring(api, info, after.max_age), 'older messages'))
+  }
+  if (after.retention === 'interest' && config.retention !== 'interest') {
+    found.push(state.consumer_count === 0 ? exactly(messages) : atMost(messages, 'messages without interest'))
+  }
+  return mergeLosses(found, messages)
+}
+
+async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<boolean> {
+  return discard !== 'new' || !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
+}
+
+const isExceeded = (limit: Integer | undefined, value: Integer) => isInteger(limit) && limit > 0 && value > limit
+/** Whether a limit is lower than before. 0 and -1 mean no limit. */
+export const isLower = (limit: Integer | undefined, before: Integer | undefined): limit is Integer =>
+  isInteger(limit) && limit > 0 && !(isInteger(before) && before > 0 && before <= limit)
+
+/** The number of messages above a limit for each subject; undefined if there are too many subjects to count. */
+async function countAboveLimit(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  limit: Integer,
+): Promise<Integer | undefined> {
+  const subjects = Number(state.num_subjects ?? 0)
+  if (isInteger(state.num_subjects) && minus(state.messages, subjects) < limit) return 0
+  if (subjects > MAX_SUBJECTS) return undefined
+  const counts = await streamSubjects(api, config.name)
+  return counts
+    .filter(({messages}) => messages > limit)
+    .reduce<Integer>((sum, {messages}) => plus(sum, minus(messages, limit)), 0)
+}
+
+/** The number of messages that expire now or soon. Counts sequences, so it can include deleted messages. */
+async function countExpiring(api: JetStreamApi, {config, state, ts}: StreamInfo, maxAge: Integer): Promise<Integer> {
+  const now = Date.parse(ts ?? '') || Date.now()
+  const oldest = now + EXPIRING_SOON - Number(maxAge) / 1e6
+  if (Date.parse(state.first_ts ?? '') >= oldest) return 0
+  // The first message to keep is between these sequences.
+  let from = state.first_seq
+  let to = plus(state.last_seq, 1)
+  while (from < to) {
+    const middle = half(plus(from, to))
+    const message = await getMessage(api, config.name, {seq: middle, next_by_subj: '>'})
+    if (message && Date.parse(message.time) < oldest) from = plus(message.seq, 1)
+    else to = middle
+  }
+  return least(minus(from, state.first_seq), state.messages)
+}

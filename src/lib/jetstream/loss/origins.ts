@@ -1,0 +1,104 @@
+import {CliError} from '../../errors.ts'
+import {least} from '../../integers.ts'
+import {ifFound, JetStreamApi} from '../api.ts'
+import {sameValue} from '../config/fields.ts'
+import {type StreamConfig, type StreamInfo, type StreamSource, streamInfo} from '../streams.ts'
+import {estimateTemporaryConsumer} from './consumers.ts'
+import {estimateCopies, type Origin} from './copies.ts'
+import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
+import type {StreamOperation} from './operation.ts'
+
+/** Short, because other accounts often export only what a mirror needs, and a leaf node may be offline. */
+const MAX_WAIT_MS = 1000
+
+/** The mirror and the sources of a stream. */
+export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
+  const {mirror, sources} = config ?? {}
+  return [...(mirror ? [mirror] : []), ...(sources ?? [])]
+}
+
+/** The origins that only `config` has, or with other filters than `other`. */
+export function listAddedOrigins(config: StreamConfig | undefined, other: StreamConfig | undefined): StreamSource[] {
+  const others = listOrigins(other)
+  return listOrigins(config).filter((origin) => !others.some((old) => sameValue(origin, old)))
+}
+
+/**
+ * What is lost because a stream begins or ceases to copy from others. Servers copy with a consumer, which has the same
+ * effects on the origin as any other, and the copies can exceed the limits of the stream.
+ *
+ * @param info the stream as it is now; undefined if it does not exist
+ */
+export async function estimateOriginLoss(
+  api: JetStreamApi,
+  {action, before, after}: StreamOperation,
+  info: StreamInfo | undefined,
+): Promise<Loss> {
+  const added = listAddedOrigins(after, before)
+  const removed = listAddedOrigins(before, after).filter((old) => !added.some((one) => isSame(one, old)))
+  const target = action === 'update' && info ? {...info, config: after} : undefined
+  const losses: Loss[] = []
+
+  for (const source of distinct(added)) {
+    const estimate = async (found: Origin) => {
+      const sources = added.filter((other) => isSame(other, source))
+      const pushedOut = target ? await estimateCopies(api, target, sources, found) : NO_LOSS
+      return addLosses([pushedOut, attribute(await estimateAdded(found), source)])
+    }
+    losses.push(await examine(api, source, estimate))
+  }
+  for (const source of distinct(removed)) {
+    losses.push(await examine(api, source, async (found) => attribute(await estimateRemoved(found, info), source)))
+  }
+  return addLosses(losses)
+}
+
+const isSame = (one: StreamSource, other: StreamSource): boolean =>
+  one.name === other.name && one.external?.api === other.external?.api
+
+/** A stream can have several sources with the same origin. */
+const distinct = (origins: StreamSource[]): StreamSource[] =>
+  origins.filter((origin, i) => origins.findIndex((other) => isSame(origin, other)) === i)
+
+const attribute = (loss: Loss, {name, external}: StreamSource): Loss =>
+  loss.messages > 0 && !external?.api ? {...loss, otherStreams: [name]} : loss
+
+async function examine(
+  api: JetStreamApi,
+  {name, external}: StreamSource,
+  estimate: (found: Origin) => Promise<Loss>,
+): Promise<Loss> {
+  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
+  const originApi = external?.api ? new JetStreamApi(api.connection, {prefix: external.api, timeout}) : api
+  try {
+    const origin = await ifFound(streamInfo(originApi, name))
+    return origin ? await estimate({origin, originApi}) : NO_LOSS
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {...NO_LOSS, unchecked: `whether stream ${name} loses messages, as a work queue would`}
+  }
+}
+
+/** A stream that mirrors a work queue, or has it as a source, removes the messages from the work queue. */
+async function estimateAdded({origin, originApi}: Origin): Promise<Loss> {
+  const {name, retention} = origin.config
+  if (retention === 'workqueue') return atMost(origin.state.messages, `messages from work queue ${name}`)
+  return estimateDead(originApi, origin)
+}
+
+/** A stream with retention `interest` deletes what it kept only for the copy. */
+async function estimateRemoved({origin, originApi}: Origin, copy: StreamInfo | undefined): Promise<Loss> {
+  const {name, retention} = origin.config
+  if (retention !== 'interest') return NO_LOSS
+  const dead = await estimateDead(originApi, origin)
+  if (dead.messages > 0) return dead
+
+  const states = [copy?.mirror ?? [], copy?.sources ?? []].flat()
+  const lag = states.find((state) => state.name === name)?.lag ?? 0
+  return atMost(least(lag, origin.state.messages), `messages of ${name} that are not copied yet`)
+}
+
+async function estimateDead(api: JetStreamApi, origin: StreamInfo): Promise<Loss> {
+  const {messages} = await estimateTemporaryConsumer(api, origin)
+  return atMost(messages, `messages of ${origin.config.name} that consumers gave up on`)
+}
