@@ -24,7 +24,9 @@ export default class ShellCommand extends NatsCommand {
   static override examples = examples('', '-f commands.txt', '--keep-going < commands.txt')
   static override flags = {
     file: Flags.string({char: 'f', helpValue: 'FILE', summary: 'Run the lines of this file'}),
-    'keep-going': Flags.boolean({summary: 'Continue after a failure; the exit code is then 9'}),
+    'keep-going': Flags.boolean({
+      summary: 'Continue after a failure, except to switch the server; the exit code is then 9',
+    }),
   }
 
   private editor?: LineEditor
@@ -83,8 +85,11 @@ export default class ShellCommand extends NatsCommand {
     let number = 0
     let begun = 0
     let failed = 0
+    let failedSwitch: number | undefined
     const run = async (command: string) => {
+      if (failedSwitch !== undefined && !/^\s*(#|$)/.test(command)) throw switchError(failedSwitch)
       const code = await shell.run(command)
+      if (shell.hasFailedSwitch) failedSwitch = begun
       if (shell.signal) throw new Exit(exitCodeOf(shell.signal))
       for (const text of shell.ignoredChanges()) this.warn(text)
       if (code === 'exit' || code === 0) return code
@@ -107,6 +112,12 @@ export default class ShellCommand extends NatsCommand {
     if (failed > 0) throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
   }
 }
+
+const switchError = (line: number) =>
+  new CliError(`line ${line} failed to switch the server`, {
+    exitCode: ExitCode.Partial,
+    hint: 'the script ends here, because further lines would use the previous server',
+  })
 
 /** Reads lines until they are a whole command. @returns undefined if there is none */
 async function readCommand(editor: LineEditor): Promise<string | undefined> {

@@ -116,6 +116,44 @@ describe('the server of a shell', () => {
   })
 })
 
+describe('a script with --keep-going', () => {
+  const runScript = (line: string) => unconnected('shell --keep-going', {home, stdin: `${line}\nstream ls --names\n`})
+
+  test.each([
+    'use nope',
+    'use nope; stream ls --names',
+    'use nope || set --json',
+    'use',
+    'use $MISSING',
+    'use there > /dev/null',
+    'use there; typo',
+    'use there;; rtt',
+    'context info nope && use there',
+    'set --server ://',
+    'set --sever localhost',
+    'set --timeout never --context there',
+    'unset sever',
+    'context select nope',
+    'nats ctx switch nope 2>/dev/null',
+    '!nats context select nope',
+    'context add other --server :// --select',
+  ])('ends after a failed switch: %s', async (line) => {
+    const {stdout, stderr, code} = await runScript(line)
+    expect({stdout, code}).toEqual({stdout: '', code: 9})
+    expect(stderr).toContain('further lines would use the previous server')
+  })
+
+  test.each([
+    ['use nope || use there', 'ON_THERE', 0],
+    ['use there || use nope', 'ON_THERE', 0],
+    ['use there; stream info NOPE', 'ON_THERE', 9],
+    ['set --timeout never', 'ON_HERE', 9],
+    ['context info nope', 'ON_HERE', 9],
+  ])('continues after %s', async (line, stream, code) => {
+    expect(await runScript(line)).toMatchObject({stdout: `${stream}\n`, code})
+  })
+})
+
 test('the prompt shows where commands go', async () => {
   const shell = unconnected.inTerminal('shell', {home, timeout: 60_000})
   const type = typist(shell)

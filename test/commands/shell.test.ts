@@ -201,11 +201,83 @@ describe('secrets', () => {
     `kv put C a '{"password": "SECRET"}'`,
     'rtt -s nats://me:SECRET@localhost',
     ' kv put C a SECRET',
+    'server passwd -p SECRET',
+    'server passwd -gpSECRET',
+    'rtt "--password" SECRET',
+    'rtt --to\\ken SECRET',
+    'rtt;--token SECRET rtt',
+    'auth operator backup A file --key SECRET',
+    'kv put C db.password SECRET',
+    'pub a x -H X-Auth:SECRET',
+    'pub a x -H "Credential: Bearer SECRETSECRET"',
+    '!curl -u SECRET http://localhost',
+    '!curl https://localhost/hook?sig=SECRET',
+    '!NATS_USER=SECRET nats rtt',
+    '!export DB=SECRET',
+    'echo | env signing_key=SECRET ./run',
   ])('are not in the history: %s', (line) => expect(savedForm(line)).toBeUndefined())
 
-  test.each(['kv put C token-count 5', 'pub auth.login hello', 'stream info ORDERS'])('%s is in the history', (line) =>
-    expect(savedForm(line)).toBe(line),
-  )
+  test('are not in the history in any address', () => {
+    const places = [
+      'rtt -s ',
+      'rtt -s',
+      'rtt -js ',
+      'set --server=',
+      'rtt --socks-proxy ',
+      'latency --server-b ',
+      '!url=',
+    ]
+    const logins = ['SECRET', 'me:SECRET', 'me:SE,CRET', 'me:SE CRET', 'me:SE/C@RET']
+    const addresses = ['', 'nats://', 'other,', 'other, tls://'].flatMap((start) =>
+      logins.map((login) => `'${start}${login}@host'`),
+    )
+    const lines = places.flatMap((place) => addresses.map((address) => place + address))
+    expect(lines.filter(savedForm)).toEqual([])
+  })
+
+  test('are not shown by set', async () => {
+    const {stdout} = await server.nats('shell', {stdin: 'set --server me:SECRET@localhost\nset'})
+    expect(stdout).toBe("--server 'me:***@localhost'\n")
+  })
+
+  test.each([
+    'kv put C token-count 5',
+    'pub auth.login hello',
+    'stream info ORDERS',
+    'rtt -s nats://localhost:4222',
+    'kv get C password --raw',
+    'pub mail ann@example.com',
+    'stream edit S --metadata team=a',
+    'sub a | jq -r .data',
+  ])('%s is in the history', (line) => expect(savedForm(line)).toBe(line))
+})
+
+describe('a line that can be read in two ways', () => {
+  test.each([
+    ['kv put CONFIG color #ff0000', '# can begin an argument or a comment'],
+    ['nats --timeout 9s kv put CONFIG color #', '# can begin'],
+    ['pub chat #general | cat', '# can begin'],
+    ['object del -f FILES #notes', '# can begin'],
+    ['kv put CONFIG color color:red;', '; can be part of the value'],
+    ['pub a one;rtt', '; can be part of the body'],
+    ['pub a 10>5', '> is part of a word'],
+    ['pub a 1<2', '< is part of a word'],
+    ['pub a x&>y', '& is part of a word'],
+    ['pub a\u00a0x', 'unusual space'],
+  ])('is refused: %s', async (line, problem) => {
+    await server.nats.fails('shell', 2, problem, {stdin: line, cwd: temporaryFolder()})
+  })
+
+  test.each([
+    'kv put CONFIG color red #comment',
+    'kv put CONFIG color red # a comment',
+    "kv put CONFIG color '#ff0000'",
+    'kv put CONFIG color a#b; kv ls CONFIG;',
+    'kv ls CONFIG;',
+    'kv ls # all buckets',
+    'pub a x --count 1;rtt',
+    'pub a x 2>/dev/null',
+  ])('is not one like %s', async (line) => expect((await server.nats('shell', {stdin: line})).code).toBe(0))
 })
 
 describe('signals', () => {

@@ -1,7 +1,7 @@
 import {join} from 'node:path'
 import {readIfExists, writeOwnFile} from '../files.ts'
 import {dataHome} from '../platform.ts'
-import {hasSecret} from '../secrets.ts'
+import {mayHaveSecret} from './secret-lines.ts'
 
 const MAX_LINES = 1000
 
@@ -12,7 +12,7 @@ const fileOf = (context = ''): string => join(dataHome(), 'nats', 'history', con
 export const readHistory = (context: string | undefined): string[] =>
   (readIfExists(fileOf(context)) ?? '')
     .split('\n')
-    .filter((line) => line && !hasSecret(line))
+    .filter((line) => line && !mayHaveSecret(line))
     .reverse()
 
 /**
@@ -21,7 +21,7 @@ export const readHistory = (context: string | undefined): string[] =>
  */
 export function savedForm(line: string): string | undefined {
   const joined = line.replaceAll('\\\n', '').trimEnd()
-  return joined === '' || /^\s|\n/.test(joined) || hasSecret(joined) ? undefined : joined
+  return joined === '' || /^\s|\n/.test(joined) || mayHaveSecret(joined) ? undefined : joined
 }
 
 /** Adds a line, unless it repeats the last one. A history that cannot be written is no reason to stop. */

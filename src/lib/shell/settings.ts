@@ -11,7 +11,7 @@ import {UsageError} from '../errors.ts'
 import {readIfExists} from '../files.ts'
 import {type FlagShape, flagTable, flagWord, shownFlag} from '../flag-words.ts'
 import {globalFlags} from '../flags.ts'
-import {isSecretName, MASK, maskSecrets} from '../secrets.ts'
+import {isSecretName, MASK, maskSecrets, maskUrls} from '../secrets.ts'
 import {addressOf} from '../wire/server.ts'
 
 const FLAGS = flagTable(globalFlags)
@@ -145,7 +145,7 @@ export class ShellSettings {
     return [...this.flags].map(([name, [flag, value]]) => {
       if (value === undefined) return flag!
       const isSecret = isSecretName(name) || (name === 'user' && !this.flags.has('password'))
-      return `${flag} ${isSecret ? MASK : shellWord(maskSecrets(value))}`
+      return `${flag} ${isSecret ? MASK : shellWord(maskValue(name, value))}`
     })
   }
 
@@ -169,7 +169,7 @@ export class ShellSettings {
 /** Moves the values of global flags to variables, because all users can read the flags of a process. */
 export function withoutSecrets(
   argv: string[],
-  isMoved = (name: string, value: string) => isSecretName(name) || name === 'user' || maskSecrets(value) !== value,
+  isMoved = (name: string, value: string) => isSecretName(name) || name === 'user' || maskValue(name, value) !== value,
 ): {words: string[]; env: Variables} {
   const words: string[] = []
   const env: Variables = {}
@@ -189,6 +189,10 @@ export function withoutSecrets(
   }
   return {words, env}
 }
+
+/** Addresses can have a login even without a scheme: `user:password@host`. */
+const maskValue = (flag: string, value: string): string =>
+  flag === 'server' || flag === 'socks-proxy' ? maskUrls(value) : maskSecrets(value)
 
 function find(action: string, written: string): FlagShape & {name: string} {
   const flag = FLAGS.get(written)

@@ -12,10 +12,12 @@ import {flush, printError, write} from '../output/stdout.ts'
 import {listPlugins, locate} from '../plugins/find.ts'
 import {quote} from '../secrets.ts'
 import {exitCodeOf, SIGNALS} from '../signals.ts'
+import {refuseAmbiguous} from './ambiguity.ts'
 import {isolate} from './isolation.ts'
 import {readHistory} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
-import {parseLine, type Step, textOf, unquote, wordsBefore} from './syntax.ts'
+import {hasSwitch, isSwitch} from './switches.ts'
+import {parseLine, type Step, textOf, unquote, withoutProgram, wordsBefore} from './syntax.ts'
 
 /** Commands of the shell itself, with their arguments and descriptions. */
 const OWN: {[name: string]: [string, string]} = {
@@ -71,6 +73,8 @@ export class Shell implements Session {
   signal: NodeJS.Signals | undefined
   /** The number after `exit`. */
   exitCode = 0
+  /** Whether the last line failed to switch the server, so that further lines would act on the wrong one. */
+  hasFailedSwitch = false
 
   /** @throws any error of the context in use */
   constructor(options: Options) {
@@ -122,12 +126,19 @@ export class Shell implements Session {
   }
 
   private async runLine(text: string): Promise<number | 'exit'> {
+    const {program} = this.options
+    // This holds if the line is refused as a whole.
+    this.hasFailedSwitch = hasSwitch(text, program)
     const line = parseLine(text, this.isCommand)
+    refuseAmbiguous(text, program)
     if (line.kind === 'steps')
       return this.runSteps(line.steps.map(({after, words}) => ({after, words: withoutProgram(words)})))
     const own = line.names.find((name) => Object.hasOwn(OWN, name) || name === 'quit')
     if (own) throw new UsageError(`${own} works only without pipes and redirections`, 'write it in a line of its own')
-    return this.runScript(line.script)
+
+    const code = await this.runScript(line.script)
+    this.hasFailedSwitch &&= code !== 0
+    return code
   }
 
   private async runSteps(steps: Step[]): Promise<number | 'exit'> {
@@ -139,18 +150,24 @@ export class Shell implements Session {
 
     let failed = 0
     let code = 0
+    /** The exit code of the last switch, or of the failure because of which it was skipped. */
+    let switchCode = 0
     for (const {after, words} of steps) {
       if (after === ';') {
-        failed ||= code
-        if (failed && this.options.stopsAtFailure) return failed
-      } else if ((after === '&&') !== (code === 0)) {
-        continue
+        failed ||= code || switchCode
+        if (switchCode || (failed && this.options.stopsAtFailure)) break
       }
-      const result = await this.report(() => this.runStep(words))
-      if (result === 'exit') return result
-      code = result
-      if (this.signal) return exitCodeOf(this.signal)
+      const isSkipped = after !== ';' && (after === '&&') !== (code === 0)
+      if (!isSkipped) {
+        const result = await this.report(() => this.runStep(words))
+        if (result === 'exit') return result
+        code = result
+        if (this.signal) return exitCodeOf(this.signal)
+      }
+      if ((!isSkipped || code !== 0) && isSwitch(words, this.options.program)) switchCode = code
     }
+
+    this.hasFailedSwitch = switchCode !== 0
     return failed || code
   }
 
@@ -292,8 +309,6 @@ export class Shell implements Session {
     return this.pool.close()
   }
 }
-
-const withoutProgram = (words: string[]) => (words[0] === 'nats' ? words.slice(1) : words)
 
 function print(lines: string[]): void {
   if (lines.length > 0) write(`${lines.join('\n')}\n`)

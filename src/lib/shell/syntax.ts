@@ -289,6 +289,19 @@ export function parseLine(line: string, isCommand: (name: string) => boolean): L
   return {kind: 'script', script: script + text.slice(copied), names}
 }
 
+/** The words of each command in a line as they are written, up to a pipe or redirection. Never throws. */
+export function listWrittenCommands(line: string): string[][] {
+  try {
+    return split(line).map(({words}) => words)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    return line.split(/[;&|\n]/).map((part) => part.trim().split(/\s+/))
+  }
+}
+
+/** `nats` before a command is optional. */
+export const withoutProgram = (words: string[]): string[] => (words[0] === 'nats' ? words.slice(1) : words)
+
 /**
  * The words of the last command up to the cursor, and the word at the cursor as it is written.
  *
