@@ -73,17 +73,17 @@ describe('the program files that a command loads', () => {
   })
 
   test.each([
-    ['context ls', 34, 225],
-    ['pub startup hello', 54, 465],
-    ['stream info ORDERS', 66, 455],
-    ['stream state ORDERS', 66, 455],
-    ['consumer info ORDERS C', 66, 455],
-    ['consumer state ORDERS C', 66, 455],
+    ['context ls', 34, 230],
+    ['pub startup hello', 54, 470],
+    ['stream info ORDERS', 66, 460],
+    ['stream state ORDERS', 66, 460],
+    ['consumer info ORDERS C', 66, 460],
+    ['consumer state ORDERS C', 66, 460],
     ['stream ls', 66, 505],
-    ['stream report', 66, 520],
-    ['consumer ls ORDERS', 68, 520],
+    ['stream report', 66, 525],
+    ['consumer ls ORDERS', 68, 525],
     ['consumer report ORDERS', 70, 525],
-    ['account info', 66, 455],
+    ['account info', 66, 460],
     // Without the workloads of other kinds of benchmarks.
     ['bench pub startup --msgs 1', 92, 755],
   ])('%s: at most %i files of %i KiB', async (line, files, size) => {

@@ -9,6 +9,7 @@ import {connectionList, serverList, serviceList} from '../lib/browse/system.ts'
 import {NatsCommand} from '../lib/command.ts'
 import {closeConnection} from '../lib/connection/connect.ts'
 import {findContext} from '../lib/connection/context/store.ts'
+import {withSystemLogin} from '../lib/connection/exec-login.ts'
 import type {Settings} from '../lib/connection/settings.ts'
 import {CliError, UsageError} from '../lib/errors.ts'
 import {examples} from '../lib/flags.ts'
@@ -145,8 +146,9 @@ export default class Browse extends NatsCommand {
     let system: Promise<Servers> | undefined
     const connect = async () => {
       const context = systemContextOf(settings)
-      if (context === undefined) return own
-      const nc = await this.connectTo(context)
+      const login = context === undefined ? withSystemLogin(settings) : await this.settingsOf(context)
+      if (!login) return own
+      const nc = await this.openOther(login)
       this.shown.push(nc)
       return new LiveServers(nc, settings.timeout.value)
     }

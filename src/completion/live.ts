@@ -3,6 +3,7 @@ import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {openConnection} from '../lib/connection/connect.ts'
 import {contextInUse} from '../lib/connection/context/store.ts'
+import {withSystemLogin} from '../lib/connection/exec-login.ts'
 import {resolveSettings, type Settings, withServersOfNsc} from '../lib/connection/settings.ts'
 import {makeFolder, writeWhole} from '../lib/files.ts'
 import {apiOver, type JetStreamApi} from '../lib/jetstream/api.ts'
@@ -33,6 +34,9 @@ type LiveKind = Exclude<
   Question['kind'],
   'context' | 'server' | 'plugin' | 'schema' | 'error' | 'operator' | 'auth account' | 'user' | 'role'
 >
+
+/** Kinds of names that only the system account can list. */
+const SYSTEM_KINDS: LiveKind[] = ['member', 'cluster', 'account']
 
 /**
  * Returns the names on the server that the flags, environment and context select. If it does not respond in time, these
@@ -79,7 +83,8 @@ async function requestNames(settings: Settings, kind: LiveKind, place: Place, fo
   if ([creds, nkey, jwt, seed, tlscert, tlskey, tlsca].some((setting) => setting?.value.startsWith('op:'))) return false
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
   const complete = await withServersOfNsc({...settings, timeout})
-  const connection = await openConnection(complete, {warn: () => {}})
+  const system = SYSTEM_KINDS.includes(kind) ? withSystemLogin(complete) : undefined
+  const connection = await openConnection(system ?? complete, {warn: () => {}})
   await lists[kind](apiOver(connection, complete), place, (name) => void found.add(name))
   return true
 }

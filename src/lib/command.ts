@@ -213,10 +213,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return (await import('./bodies/encoder.ts')).Encoder.open({encode, schema})
   }
 
+  /** Whether `servers` are asked about the account of the user, even if the system account is available. */
+  protected readonly isAboutOwnAccount: boolean = false
+
   /** All servers of the system, through a connection to the system account, or the servers in an archive. */
   protected async servers(archive?: string): Promise<Servers> {
     if (archive !== undefined) return (await import('./system/archive.ts')).Archive.open(archive)
-    const [nc, {timeout}] = [await this.connect(), await this.settings()]
+    const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
+    const {timeout} = await this.settings()
     const {LiveServers} = await import('./system/live.ts')
     return new LiveServers(nc, timeout.value)
   }

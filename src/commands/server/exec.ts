@@ -1,5 +1,7 @@
+import {randomUUID} from 'node:crypto'
 import {Exit, UsageError} from '../../lib/errors.ts'
-import {Args, examples, mayBeEmpty, port} from '../../lib/flags.ts'
+import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags.ts'
+import {withExecEnvironment} from '../../lib/local-server/environment.ts'
 import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-server/launch.ts'
 import {runCommand} from '../../lib/output/programs.ts'
 
@@ -7,7 +9,9 @@ export default class ServerExec extends LaunchCommand {
   static override summary = 'Run a command with a temporary server'
   static override description =
     'Starts a server on a free port, runs the command with NATS_URL set to its URL, and stops the server afterwards. The exit ' +
-    'code is that of the command, or 127 if the command does not exist.'
+    'code is that of the command, or 127 if the command does not exist. The selected context and the variables for logins, TLS ' +
+    'and proxies do not apply inside, and `nats server` commands use the system account (NATS_SYSTEM_URL). With --config, ' +
+    'the accounts are those of the file, and the variables for a login stay.'
   static override examples = examples('-- npm test', '--cluster 3 -- ./integration.sh', '--apply nats.yaml -- npm test')
   static override args = {
     command: Args.string({
@@ -17,7 +21,11 @@ export default class ServerExec extends LaunchCommand {
       description: 'Command and its arguments, after --',
     }),
   }
-  static override flags = {port: port({summary: 'Port for clients (default: a free one)'}), ...serverFlags}
+  static override flags = {
+    port: port({summary: 'Port for clients (default: a free one)'}),
+    ...serverFlags,
+    'no-system-account': Flags.boolean({summary: 'Add no system account user, so that the server accepts any login'}),
+  }
 
   async run() {
     const {args, flags} = await this.parse(ServerExec)
@@ -25,17 +33,19 @@ export default class ServerExec extends LaunchCommand {
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     const onLog = showLog(this.warn, () => flags.trace)
-    const servers = await launch(binary, {...flags, port: flags.port ?? 0}, {onLog})
+    const hasSystemUser = flags.config === undefined && !flags['no-system-account']
+    const systemPassword = hasSystemUser ? randomUUID() : undefined
+    const servers = await launch(binary, {...flags, port: flags.port ?? 0}, {onLog, systemPassword})
     let done = false
     servers.ended.then((how) => done || this.warn(how))
     try {
       if (files) {
-        const target = await this.targetOf(servers)
+        const target = this.targetOf(servers)
         await files.apply(target, () => {})
         files.follow(target, this.notice)
       }
-      const env = {...process.env, NATS_URL: servers.url}
-      throw new Exit(await runCommand(args.command, env, (pass) => this.passSignals(pass)))
+      const run = (env: NodeJS.ProcessEnv) => runCommand(args.command, env, (pass) => this.passSignals(pass))
+      throw new Exit(await withExecEnvironment(servers, systemPassword, run))
     } finally {
       done = true
       await files?.stop()

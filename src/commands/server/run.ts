@@ -71,7 +71,7 @@ export default class ServerRun extends LaunchCommand<
     try {
       isRunning = true
       const {url} = servers
-      const target = files && (await this.targetOf(servers, interrupt))
+      const target = files && this.targetOf(servers, interrupt)
       if (target) await files.apply(target, this.notice)
       if (context !== undefined) saved = await saveContexts(context, url, systemPassword)
       if (saved?.system_context)

@@ -1,4 +1,5 @@
 import type {Server} from '../wire/server.ts'
+import {findSystemLogin} from './exec-login.ts'
 import {type Setting, type Settings, sourceOf} from './settings.ts'
 
 const LABELS = {creds: 'credentials file', nsc: 'credentials of nsc', nkey: 'nkey', jwt: 'JWT'}
@@ -23,6 +24,13 @@ export type Login = {
  * - user and password > creds > nkey > JWT and seed.
  */
 export function chooseLogin(settings: Settings, server: Server): Login {
+  // A server of `server exec` needs no login, and would refuse all but that of its system account.
+  const system = findSystemLogin(server)
+  if (system) {
+    const isSystem = [server.password, settings.password?.value].includes(system.password)
+    return isSystem ? {...system, sent: ['user "sys" (nats server exec)'], unused: []} : {sent: [], unused: []}
+  }
+
   const {user, password, token} = settings
   const pair = user && password ? {user, password} : undefined
   const login: Login = {sent: [], unused: []}

@@ -98,6 +98,20 @@ export class Connections {
     return this.connection
   }
 
+  /**
+   * The connection for requests to all servers. Inside of `server exec`, it is one to the system account, which
+   * `connect` then returns too, unless it was called before.
+   */
+  async connectSystem(): Promise<NatsConnection> {
+    const {withSystemLogin} = await import('./exec-login.ts')
+    const settings = withSystemLogin(await this.settings())
+    if (!settings) return this.connect()
+
+    const connection = this.open(settings)
+    this.connection ??= connection
+    return connection
+  }
+
   /** Opens another connection. */
   open(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const connection = this.dial(settings)

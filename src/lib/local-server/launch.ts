@@ -1,12 +1,13 @@
 import {access, constants} from 'node:fs/promises'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../command.ts'
-import {timeoutFrom} from '../connection/settings.ts'
+import {resolveSettings, timeoutFrom} from '../connection/settings.ts'
 import {UsageError} from '../errors.ts'
 import {makeFolder} from '../files.ts'
 import {Flags, port as portFlag, repeatable, text, valueFlag} from '../flags.ts'
 import {isInputTerminal} from '../output/terminal.ts'
 import {startCluster} from './cluster.ts'
+import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
 import {type ServerOptions, startServer} from './start.ts'
 
@@ -29,6 +30,7 @@ export async function launch(
   return {
     /** Separated by commas. */
     url: servers.map(({url}) => url).join(','),
+    isConfigured: config !== undefined,
     servers,
     /** Resolves when a server ends, to its name and the reason. */
     ended: Promise.race(servers.map(async (server) => `${server.name ?? 'nats-server'} ${await server.ended}`)),
@@ -98,11 +100,17 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   }
 
   /**
-   * How to connect to a server that this command started: with the login of flags and variables, but not of a context.
+   * How to connect to a server that this command started: with the flags and the variables that it may need, but not
+   * with a context.
    */
-  protected async targetOf({url}: {url: string}, interrupt?: AbortSignal) {
-    const {resolveSettings} = await import('../connection/settings.ts')
-    const settings = resolveSettings({...this.globals, server: url}, process.env, undefined, this.config.version)
+  protected targetOf(started: {url: string; isConfigured: boolean}, interrupt?: AbortSignal) {
+    const {url} = started
+    const settings = resolveSettings(
+      {...this.globals, server: url},
+      isolateEnvironment(started),
+      undefined,
+      this.config.version,
+    )
     return {url, settings, interrupt}
   }
 }

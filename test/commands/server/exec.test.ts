@@ -1,5 +1,9 @@
-import {expect, test} from 'vitest'
+import {randomUUID} from 'node:crypto'
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {describe, expect, test} from 'vitest'
 import {nats} from '../../support/cli.ts'
+import {temporaryFolder} from '../../support/lifetime.ts'
 import {installedServer} from '../../support/servers.ts'
 
 const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
@@ -100,4 +104,81 @@ test('requires a command', async () => {
   const {stderr, code} = await nats('server exec', {env, stdin: 'not this'})
   expect(stderr).toContain("error: required argument 'command' not provided")
   expect(code).toBe(2)
+})
+
+describe('inside', () => {
+  /** Runs lines of sh inside, where the selected context `prod` would break every command. */
+  async function runInside(lines: string[], flags: string[] = [], variables: {[name: string]: string} = {}) {
+    const home = temporaryFolder()
+    const settings = `--user ann --password ${randomUUID()} --tlsfirst --js-domain far`
+    await nats(`context add prod --server nats://127.0.0.1:1 ${settings}`, {home})
+    await nats('context select prod', {home})
+    const script = ['set -e', `nats() { ${NATS} "$@"; }`, ...lines].join('\n')
+    const words = ['server', 'exec', '--jetstream', ...flags, '--', 'sh', '-c', script]
+    return nats(words, {home, env: {...env, ...variables}, timeout: 60_000})
+  }
+  const ADD = 'nats stream add S --subjects s --defaults >/dev/null'
+
+  test.each([[[]], [['--cluster', '3']]])('streams and the system account are available %j', async (flags) => {
+    const lines = [ADD, 'nats server doctor --skip cpu', 'nats server list --json', 'nats stream ls --names']
+    const {stdout, stderr, code} = await runInside(lines, flags)
+    expect({stderr, code}).toEqual({stderr: '', code: 0})
+    expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
+  })
+
+  test('each command uses the account that it is about', async () => {
+    const {stdout, code} = await runInside([
+      'nats server check server --name local',
+      'nats top --json --max-refresh 1 >/dev/null',
+      'nats account report connections --json',
+      `nats request -s "$NATS_SYSTEM_URL" '$SYS.REQ.SERVER.PING' '' >/dev/null`,
+    ])
+    expect(code).toBe(0)
+    expect(stdout).toContain('"$G"')
+    expect(stdout).not.toContain('"$SYS"')
+  })
+
+  test('variables for other servers are removed, also for --apply', async () => {
+    const names = 'USER PASSWORD TOKEN CREDS NKEY JWT SEED CERT KEY CA SOCKS_PROXY CONTEXT'.split(' ')
+    const variables = Object.fromEntries(names.map((name) => [`NATS_${name}`, 'outside']))
+    const kept = JSON.stringify({named: 'outside', saved: {name: 'outside', context: {tls_first: true}}})
+    const file = join(temporaryFolder(), 'nats.yaml')
+    writeFileSync(file, 'streams: [{name: S}]')
+    const {stdout, code} = await runInside(['nats stream ls --names', 'env'], ['--apply', file], {
+      ...variables,
+      NATS_SHELL_CONTEXT: kept,
+      NATS_TIMEOUT: '9s',
+    })
+    expect(code).toBe(0)
+    expect(stdout).toMatch(/^S\n.*NATS_TIMEOUT=9s/s)
+    expect(stdout).not.toContain('outside')
+  })
+
+  test('a context applies if it is named or selected there', async () => {
+    const show = (flags = '') => `nats context explain ${flags} | grep -c far || true`
+    const lines = [show(), show('--context prod'), `NATS_CONTEXT=prod ${show()}`, `(unset NATS_URL; ${show()})`]
+    const {stdout} = await runInside([...lines, 'nats context select prod >/dev/null', show()])
+    expect(stdout).toBe('0\n1\n1\n1\n1\n')
+  })
+
+  test('commands with a login work', async () => {
+    const lines = ['nats rtt --token any', 'nats context add app --user app --password any --select', ADD]
+    expect((await runInside([...lines, 'nats server ping'])).code).toBe(0)
+  })
+
+  test('with --no-system-account, the server accepts any login', async () => {
+    const lines = ['NATS_SERVER_EXEC= nats rtt --no-context --user app --password any', 'nats server list']
+    const {stderr, code} = await runInside(lines, ['--no-system-account'])
+    expect(stderr).toContain('this command needs a system account user')
+    expect(code).toBe(4)
+  })
+
+  test('with --config, the variables for a login stay', async () => {
+    const password = randomUUID()
+    const file = join(temporaryFolder(), 'server.conf')
+    writeFileSync(file, `host: 127.0.0.1\nauthorization {user: app, password: "${password}"}`)
+    const variables = {NATS_USER: 'app', NATS_PASSWORD: password, NATS_CA: 'missing.pem'}
+    const {stderr, code} = await runInside([ADD], ['--config', file], variables)
+    expect({stderr, code}).toEqual({stderr: '', code: 0})
+  })
 })

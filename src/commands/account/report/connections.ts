@@ -10,6 +10,8 @@ export default class AccountReportConnections extends ReportCommand {
   static override examples = examples('--sort in-msgs --top 10', '--subject orders.new --json')
   static override flags = {...connectionFlags, ...viewFlags}
 
+  protected override readonly isAboutOwnAccount = true
+
   async run() {
     const {flags} = await this.parse(AccountReportConnections)
     return this.report(flags, undefined, connectionReport(flags))

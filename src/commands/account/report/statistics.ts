@@ -58,6 +58,8 @@ export default class AccountReportStatistics extends ReportCommand {
   static override examples = examples('', '--csv')
   static override flags = viewFlags
 
+  protected override readonly isAboutOwnAccount = true
+
   async run() {
     const {flags} = await this.parse(AccountReportStatistics)
     const report = rowReport({

@@ -5,6 +5,7 @@ import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../
 import {configFolder, homeFolder} from '../../platform.ts'
 import {quote} from '../../secrets.ts'
 import {type Context, checkName, contextFromText, contextToText, nameProblem, shellWord} from './context.ts'
+import {isSelectedOutside, recordSelection} from './exec.ts'
 
 /*
  * Saved contexts, in the files of the Go client: `context/NAME.json`, `context.txt` with the name of the selected
@@ -89,7 +90,7 @@ export function contextInUse(flags: {context?: string; 'no-context'?: boolean}):
 }
 
 /** The variable with the context of `nats shell`. The shell keeps using it if its file or the selection changes. */
-const KEPT = 'NATS_SHELL_CONTEXT'
+export const KEPT = 'NATS_SHELL_CONTEXT'
 /** The context applies only while NATS_CONTEXT is `named`, so that a program can still choose another one. */
 type Kept = {named: string; saved?: SavedContext}
 
@@ -117,12 +118,12 @@ export const selectedContext = (): string | undefined => readName(selectedFile()
 export const previousContext = (): string | undefined => readName(previousFile())
 
 /**
- * The selected context; undefined if none is selected. A missing context is an error, and stays selected: without it
- * commands could use the wrong server.
+ * The selected context; undefined if none is selected, or if `server exec` hides it. A missing context is an error, and
+ * stays selected: without it commands could use the wrong server.
  */
 export function readSelectedContext(): SavedContext | undefined {
   const name = selectedContext()
-  if (name === undefined) return undefined
+  if (name === undefined || isSelectedOutside(name)) return undefined
   const context = nameProblem(name) ? undefined : readIfSaved(name)
   if (context) return {name, path: contextPath(name), context}
   throw new NotFoundError(
@@ -159,6 +160,7 @@ export async function removeContext(name: string): Promise<{unselected: boolean}
 
 export async function selectContext(name: string): Promise<Context> {
   const context = readContext(name)
+  recordSelection(name)
   if (selectedContext() === name) return context
   await changing(`select context "${name}"`, () => {
     const before = selectedContext()

@@ -2,6 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '../../concurrent.ts'
 import {closeConnection, openConnection} from '../../connection/connect.ts'
+import {withSystemLogin} from '../../connection/exec-login.ts'
 import type {Settings} from '../../connection/settings.ts'
 import {describeError} from '../../errors.ts'
 import {apiOver, type JetStreamApi} from '../../jetstream/api.ts'
@@ -123,16 +124,18 @@ export type Target = {
 function createTarget(settings: Settings, trace: Target['trace']): Target {
   const opened: Promise<NatsConnection>[] = []
   let shared: Promise<NatsConnection> | undefined
+  let system: Promise<NatsConnection> | undefined
 
-  const connect = () => {
-    const {server, timeout} = settings
+  const open = (wanted: Settings) => {
+    const {server, timeout} = wanted
     const each = Math.ceil(timeout.value / server.value.length)
     // The result of the check reports connection problems.
-    const connection = openConnection({...settings, timeout: {...timeout, value: each}}, {warn: () => {}, trace})
+    const connection = openConnection({...wanted, timeout: {...timeout, value: each}}, {warn: () => {}, trace})
     connection.catch(() => {})
     opened.push(connection)
     return connection
   }
+  const connect = () => open(settings)
   const connection = () => {
     shared ??= connect()
     return shared
@@ -147,7 +150,9 @@ function createTarget(settings: Settings, trace: Target['trace']): Target {
     jetstream: async () => apiOver(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('../../system/live.ts')
-      return new LiveServers(await connection(), settings.timeout.value)
+      const ofSystem = withSystemLogin(settings)
+      system ??= ofSystem ? open(ofSystem) : connection()
+      return new LiveServers(await system, settings.timeout.value)
     },
     async close() {
       const close = (connection: NatsConnection) => closeConnection(connection, CLOSE_MS)

@@ -1,0 +1,42 @@
+import {readIfExists, replaceFile} from '../../files.ts'
+import {configFolder} from '../../platform.ts'
+
+/** The variable in which `server exec` describes its servers to the commands that run inside it. */
+export const EXEC_VARIABLE = 'NATS_SERVER_EXEC'
+
+export type ExecSession = {
+  /** The configuration folder whose selected context does not apply. */
+  configFolder: string
+  /** A temporary file with the name of the context that a command has selected since the servers started. */
+  selectionFile: string
+  /** The ports of the servers, and the password of the user `sys`. Missing if the system account has no user. */
+  system?: {ports: number[]; password: string}
+}
+
+/** Returns undefined outside of `server exec`. */
+export function readExecSession(): ExecSession | undefined {
+  const text = process.env[EXEC_VARIABLE]
+  return text ? JSON.parse(text) : undefined
+}
+
+/**
+ * Whether the selected context was selected outside of `server exec`, and so is for another server. A script that has
+ * its own configuration folder, or removes NATS_URL, means that context.
+ */
+export function isSelectedOutside(name: string): boolean {
+  const session = readExecSession()
+  if (!process.env.NATS_URL || session?.configFolder !== configFolder()) return false
+  return readIfExists(session.selectionFile) !== name
+}
+
+/** Makes a context that is selected inside of `server exec` apply there. */
+export function recordSelection(name: string): void {
+  const session = readExecSession()
+  if (session?.configFolder !== configFolder()) return
+  try {
+    replaceFile(session.selectionFile, name)
+  } catch (error) {
+    // A background process can outlive `server exec` and its files.
+    if (readIfExists(session.selectionFile) !== undefined) throw error
+  }
+}
