@@ -14,7 +14,7 @@ export default class ServerDoctor extends NatsCommand {
   static override summary = 'Diagnose problems on all servers'
   static override description =
     'Shows each problem with the affected servers, streams, consumers or accounts, and a command that shows details. Critical ' +
-    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems.'
+    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
   static override examples = examples(
     '',
     '--skip monitoring --skip versions',
@@ -49,7 +49,8 @@ export default class ServerDoctor extends NatsCommand {
     const checks = NAMES.filter((name) => (name === 'servers' || check.includes(name)) && !left.includes(name))
 
     const system = await systemOf(await this.servers(flags.archive))
-    const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry})
+    // A check that is asked for by name counts, even if it is only advice otherwise.
+    const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
 
     this.log(await renderDiagnosis(diagnosis))
     if (diagnosis.status === 'ok') return diagnosis

@@ -1,5 +1,5 @@
 import {CliError} from '../errors.ts'
-import {type Finding, type Problem, renderFindings, type Severity, worstFirst} from '../output/findings.ts'
+import {type Finding, type Note, type Problem, renderFindings, type Severity, worstFirst} from '../output/findings.ts'
 import type {Text} from '../output/gate.ts'
 import {counted, number} from '../output/human.ts'
 import type {Servers} from '../system/servers.ts'
@@ -125,6 +125,8 @@ export type Diagnosis = {
   status: 'ok' | Severity
   /** Critical ones first. */
   findings: (Finding & {check: CheckName; command: string})[]
+  /** Advice about a healthy system, which does not change the status. */
+  notes: (Note & {check: CheckName; command: string})[]
   checks: CheckName[]
   /** How many of these were checked. */
   servers: number
@@ -132,17 +134,22 @@ export type Diagnosis = {
   accounts: number
 }
 
-export function diagnose(system: System, checks: CheckName[], thresholds: Thresholds): Diagnosis {
-  const findings = checks.flatMap((check) => {
+/** Checks whose findings are advice, and no problem of a running system. */
+const ADVICE: CheckName[] = ['no-dead-letters']
+
+/** @param advice the checks whose findings are only notes */
+export function diagnose(system: System, checks: CheckName[], thresholds: Thresholds, advice = ADVICE): Diagnosis {
+  const found = checks.flatMap((check) => {
     const {find, severity: usual, more: command}: Check = CHECKS[check]
     return find(system, thresholds).map(({severity = usual, ...problem}) => ({check, severity, ...problem, command}))
   })
   const [servers, streams, accounts] = [system.servers.length, system.streams.length, system.accounts.length]
-  const sorted = worstFirst(findings)
-  return {status: sorted[0]?.severity ?? 'ok', findings: sorted, checks, servers, streams, accounts}
+  const sorted = worstFirst(found.filter(({check}) => !advice.includes(check)))
+  const notes = found.filter(({check}) => advice.includes(check)).map(({severity: _, ...note}) => note)
+  return {status: sorted[0]?.severity ?? 'ok', findings: sorted, notes, checks, servers, streams, accounts}
 }
 
-export function renderDiagnosis({findings, checks, servers, streams}: Diagnosis): Promise<Text> {
+export function renderDiagnosis({findings, notes, checks, servers, streams}: Diagnosis): Promise<Text> {
   const scope = [counted(servers, 'server'), counted(streams, 'stream'), counted(checks.length, 'check')]
-  return renderFindings(findings, CHECKS, scope.join(', '))
+  return renderFindings(findings, CHECKS, scope.join(', '), notes)
 }

@@ -18,6 +18,9 @@ export type Finding = {
   command?: string
 }
 
+/** Advice that is no problem. */
+export type Note = Omit<Finding, 'severity'>
+
 /** The part of a finding that a rule returns, with its own severity if it differs from the rule's. */
 export type Problem = Pick<Finding, 'object' | 'evidence'> & {severity?: Severity}
 
@@ -35,20 +38,30 @@ const MAX_SHOWN = 5
  *
  * @param checks by their names, in the order of the blocks
  * @param scope the objects that were checked: `3 servers, 2 streams`
+ * @param notes advice, which the summary does not count
  */
-export async function renderFindings(findings: Finding[], checks: {[name: string]: CheckText}, scope: string) {
+export async function renderFindings(
+  findings: Finding[],
+  checks: {[name: string]: CheckText},
+  scope: string,
+  notes: Note[] = [],
+) {
   const {red, green, bold} = await styles()
-  const blocks = SEVERITIES.flatMap((severity) =>
+  const select = (wanted: Severity) => findings.filter(({severity}) => severity === wanted)
+  const groups = [
+    {label: red('CRITICAL'), items: select('critical')},
+    {label: 'WARNING', items: select('warning')},
+    {label: 'NOTE', items: notes},
+  ]
+  const blocks = groups.flatMap(({label, items}) =>
     Object.entries(checks).flatMap(([check, {title, why}]) => {
-      const same = findings.filter((finding) => finding.check === check && finding.severity === severity)
+      const same = items.filter((item) => item.check === check)
       if (same.length === 0) return []
-      const label = severity === 'critical' ? red('CRITICAL') : 'WARNING'
       const lines = [...(why ? [why] : []), ...linesOf(same)].map((line) => `  ${line}\n`)
       return [styled`${label} ${bold(title)}\n${lines.join('')}`]
     }),
   )
-  const count = (wanted: Severity) => findings.filter(({severity}) => severity === wanted).length
-  const sum = `${number(count('critical'))} critical, ${counted(count('warning'), 'warning')}`
+  const sum = `${number(select('critical').length)} critical, ${counted(select('warning').length, 'warning')}`
   return join(
     [...blocks, findings.length === 0 ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`],
     '\n',
@@ -56,7 +69,7 @@ export async function renderFindings(findings: Finding[], checks: {[name: string
 }
 
 /** Consecutive findings with the same command share one line for it. */
-function linesOf(findings: Finding[]): string[] {
+function linesOf(findings: Note[]): string[] {
   const items = findings.slice(0, MAX_SHOWN).map(({object, evidence, command}) => [`${object}: ${evidence}`, command])
   const [next] = findings.slice(MAX_SHOWN)
   if (next) {

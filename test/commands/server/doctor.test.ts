@@ -10,6 +10,7 @@ import {type Client, connectTo, until} from '../../support/client.ts'
 import {finds} from '../../support/doctor.ts'
 import {atEnd} from '../../support/lifetime.ts'
 import {NOWHERE} from '../../support/nowhere.ts'
+import {startServer} from '../../support/server.ts'
 import {type System, startSystem} from '../../support/system.ts'
 
 // A system with many problems. The old server is not in the cluster, because a JetStream leader of 2.10 adds removed
@@ -134,4 +135,19 @@ test('finds disconnected clusters', async () => {
   await system.servers[3]!.kill()
   const others = system.nats.on(() => system.url.split(',')[1]!)
   await finds(others, [['gateways', 'critical', 'N1', 'is not connected to cluster C2']])
+})
+
+test('a consumer with max_deliver and no stream for dead letters is only a note', async () => {
+  const accounts =
+    'APP {jetstream: enabled, users: [{user: app, password: p}]}, $SYS {users: [{user: sys, password: p}]}'
+  const server = await startServer({config: `jetstream: enabled\nno_auth_user: app\naccounts {${accounts}}`})
+  await server.nats.each(['stream add A --subjects a --defaults', 'consumer add A C --pull --max-deliver 5 --defaults'])
+  const doctor = 'server doctor --user sys --password p'
+
+  const {stdout, code} = await server.nats(`${doctor} --skip cpu`)
+  expect(stdout).toMatch(/^NOTE Consumers that give up.*→ nats dead-letters setup\n\nAll is well/s)
+  expect(code).toBe(0)
+  const notes = [{check: 'no-dead-letters', object: 'account APP'}]
+  expect(await server.nats.json(`${doctor} --skip cpu`)).toMatchObject({status: 'ok', findings: [], notes})
+  expect((await server.nats(`${doctor} --check no-dead-letters`)).code).toBe(1)
 })
