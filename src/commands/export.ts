@@ -1,18 +1,26 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {NatsCommand} from '../lib/command.ts'
-import {makeFolder, readNamedFile, replaceFile, streamAt} from '../lib/files.ts'
+import {makeFolder, replaceFile} from '../lib/files.ts'
 import {Args, examples, Flags, force, text, withFallbacks} from '../lib/flags.ts'
 import {formatOf, splitIntoFiles} from '../lib/manifest/export-files.ts'
+import {
+  describeRemoved,
+  keepProtection,
+  type ReplacedFile,
+  readReplaced,
+  readWritten,
+} from '../lib/manifest/export-replaced.ts'
 import {readStored} from '../lib/manifest/stored.ts'
 import {counted} from '../lib/output/human.ts'
+import {isInputTerminal} from '../lib/output/terminal.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const
 
 export default class Export extends NatsCommand {
   static override summary = 'Write streams, consumers and buckets as YAML'
   static override description =
-    'Writes only settings that differ from the defaults. `nats apply` creates the same configuration again. Ephemeral consumers are left out. An earlier export is replaced; for a file with comments, variables or another format it asks first. If a stream or consumer cannot be reached, nothing is written and the exit code is 9.'
+    'Writes only settings that differ from the defaults. `nats apply` creates the same configuration again. Ephemeral consumers are left out. An earlier export is replaced, and keeps its prevent_delete and prevent_update; for a file with comments, variables or another format it asks first. If a stream or consumer cannot be reached, nothing is written and the exit code is 9.'
   static override examples = examples('', 'ORDERS', '--output nats/', '--format kubernetes --output manifests/')
   static override args = {
     names: Args.string({multiple: true, description: 'Only these streams or buckets, with their consumers'}),
@@ -31,29 +39,47 @@ export default class Export extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(Export)
-    const {found, all} = await readStored(await this.jetstream(), args.names ?? [])
-    const format = formatOf(flags.format ?? 'nats', all, this.warn)
-    const whole = format.describe(found)
+    const api = await this.jetstream()
+    const {found, all} = await readStored(api, args.names ?? [])
     const {output} = flags
+    const isFolder =
+      output !== undefined && (output.endsWith('/') || (existsSync(output) && statSync(output).isDirectory()))
+    const files = isFolder ? splitIntoFiles(found) : new Map([['', found]])
+    const replaced = output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
+
+    const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
+    const format = formatOf(flags.format ?? 'nats', all, this.warn, options)
+    const whole = format.describe(found)
     if (output === undefined) {
       this.log(() => whole.toYaml().trimEnd())
       return whole.content
     }
-    const isFolder = output.endsWith('/') || (existsSync(output) && statSync(output).isDirectory())
-    const files = isFolder ? splitIntoFiles(found) : new Map([['', found]])
-    const paths = [...files].map(([name, streams]): [string, string] => [
-      join(output, name),
-      format.describe(streams).toYaml(),
-    ])
-    const isEdited = (path: string) => hasText(path) && !format.isExported(readNamedFile(path))
-    const edited = paths.map(([path]) => path).filter(isEdited)
-    if (edited.length > 0)
+
+    const texts = new Map([...files].map(([name, streams]) => [join(output, name), format.describe(streams).toYaml()]))
+    const incomplete = this.warnOfRemoved(replaced, [...texts.values()])
+    const edited = replaced.filter(({text}) => !format.isExported(text)).map(({path}) => path)
+    if (edited.length > 0) {
       await this.confirm(`Replace ${edited.join(', ')} with comments, variables or formatting of its own?`, flags)
+    } else if (incomplete.length > 0 && isInputTerminal()) {
+      await this.confirm(`Really replace ${incomplete.join(', ')}?`, flags)
+    }
+
     if (isFolder) makeFolder(output)
-    for (const [path, content] of paths) replaceFile(path, content, 0o644)
+    for (const [path, text] of texts) replaceFile(path, text, 0o644)
     this.notice(`Wrote ${counted(found.length, 'stream')} to ${output}`)
     if (isFolder && !args.names) this.warnOfOtherFiles(output, [...files.keys()])
     return whole.content
+  }
+
+  /** Warns of settings that the replaced files have, and the new texts do not. @returns the paths of these files */
+  private warnOfRemoved(replaced: ReplacedFile[], texts: string[]): string[] {
+    if (replaced.length === 0) return []
+    const written = readWritten(texts)
+    return replaced.flatMap((file) => {
+      const removed = describeRemoved(file, written)
+      for (const setting of removed) this.warn(`WARNING: replacing ${file.path} removes ${setting}`)
+      return removed.length > 0 ? [file.path] : []
+    })
   }
 
   /** Warns of files from earlier exports, because `apply` would create their streams again. */
@@ -65,7 +91,3 @@ export default class Export extends NatsCommand {
       this.warn(`WARNING: ${folder} also contains ${others.join(', ')}: remove what was deleted on the server`)
   }
 }
-
-/** Whether a path is a file that an export would replace, and not empty. */
-const hasText = (path: string): boolean =>
-  existsSync(path) && streamAt(path) === undefined && readNamedFile(path).trim() !== ''

@@ -84,3 +84,15 @@ test('sources have bucket names in buckets, and stream names in streams', async 
 function mirror(field: string): string {
   return `streams: [{name: S}, {name: M, mirror: {name: S, ${field}}}]`
 }
+
+test('a new stream gets the size limit of `stream add` if the account requires one', async () => {
+  const account = 'A {jetstream {max_bytes_required: true, max_file: 2GB}, users: [{user: a, password: a}]}'
+  const {nats} = await startServer({config: `jetstream: enabled\nno_auth_user: a\naccounts {${account}}`})
+  const stdin = 'streams: [{name: A}, {name: B, max_bytes: null}, {name: C, max_bytes: 1MiB}]\nbuckets: [{name: D}]'
+
+  const {stdout, code} = await nats('apply -f - --yes', {stdin})
+  expect(code).toBe(0)
+  expect(stdout.match(/max_bytes \w+/g)?.sort()).toEqual(['max_bytes 1MiB', ...Array(3).fill('max_bytes 256MiB')])
+  expect((await nats('diff -f -', {stdin})).stdout).toBe('No changes\n')
+  expect((await nats('diff -f -', {stdin: 'streams: [{name: C}]'})).stdout).toBe('No changes\n')
+})

@@ -68,3 +68,18 @@ test('export includes everything that other clients can create, but no consumers
   expect(await run('apply -f nats/ --yes')).toMatchObject({stderr: '', code: 0})
   expect(await configs()).toEqual(before)
 })
+
+test.each(['--js-domain edge', "--js-api-prefix '$JS.edge.API'"])('manifests have the domain of %s', async (flag) => {
+  const {nats} = await startServer({config: 'jetstream {domain: edge}'})
+  await nats.each(['stream add S --subjects s --defaults', 'consumer add S C --pull --defaults', 'kv add B'])
+  const cwd = temporaryFolder()
+
+  const line = `export --format kubernetes ${flag}`
+  expect((await nats(line)).stdout.match(/^ {2}jsDomain: edge$/gm)).toHaveLength(3)
+  await nats(`${line} --output all.yaml`, {cwd})
+  expect(await nats(`${line} --output all.yaml`, {cwd})).toMatchObject({
+    code: 0,
+    stderr: expect.not.stringContaining('WARNING'),
+  })
+  expect((await nats(`diff -f all.yaml ${flag}`, {cwd})).stdout).toBe('No changes\n')
+})

@@ -11,7 +11,7 @@ import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from './
 
 /** "account requires a stream config to have max bytes set" */
 const MAX_BYTES_REQUIRED = 10113
-const DEFAULT_MAX_BYTES = 256 * 1024 * 1024
+export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024
 
 /** "stream name already in use with a different configuration" */
 const NAME_IN_USE = 10058

@@ -1,5 +1,6 @@
 import {fileKey} from '../platform.ts'
 import {type Exported, isExported, toSections, toYaml} from './export.ts'
+import type {FindProtection} from './export-replaced.ts'
 import type {Stored} from './stored.ts'
 import {hasOnlyManifests, type Manifest, manifestNames, manifestsToYaml, toManifests} from './to-kubernetes.ts'
 
@@ -13,20 +14,32 @@ type Format = {
   isExported(text: string): boolean
 }
 
+type Options = {
+  /** The prefix of the JetStream API from which the streams were read. */
+  prefix?: string
+  findProtection?: FindProtection
+}
+
 /**
  * @param all the names of all streams
  * @param warn receives a warning for each setting that the format cannot express
  */
-export function formatOf(name: 'nats' | 'kubernetes', all: string[], warn: (text: string) => void): Format {
+export function formatOf(
+  name: 'nats' | 'kubernetes',
+  all: string[],
+  warn: (text: string) => void,
+  {prefix, findProtection}: Options = {},
+): Format {
   if (name === 'nats')
     return {
       describe(found) {
-        const content = toSections(found)
+        const content = toSections(found, findProtection)
         return {content, toYaml: () => toYaml(content)}
       },
       isExported,
     }
   const names = manifestNames(all)
+  const domain = findDomain(prefix, warn)
   const warned = new Set<string>()
   const warnOnce = (text: string) => {
     if (!warned.has(text)) warn(text)
@@ -34,11 +47,19 @@ export function formatOf(name: 'nats' | 'kubernetes', all: string[], warn: (text
   }
   return {
     describe(found) {
-      const items = toManifests(found, names, warnOnce)
+      const items = toManifests(found, names, warnOnce, {domain, findProtection})
       return {content: {apiVersion: 'v1', kind: 'List', items}, toYaml: () => manifestsToYaml(items)}
     },
     isExported: hasOnlyManifests,
   }
+}
+
+/** The JetStream domain that an API prefix addresses. Warns of other prefixes, such as one of another account. */
+function findDomain(prefix: string | undefined, warn: (text: string) => void): string | undefined {
+  if (prefix === undefined || prefix === '$JS.API') return undefined
+  const [, named] = /^\$JS\.([^.]+)\.API$/.exec(prefix) ?? []
+  if (named === undefined) warn(`WARNING: the controller has no field for the API prefix ${prefix}`)
+  return named
 }
 
 /** In bytes. Systems limit names of files to 255, and streams can have names of that length. */

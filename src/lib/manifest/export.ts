@@ -5,35 +5,35 @@ import {convertFields, type Fields, sameValue} from '../jetstream/config/fields.
 import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
 import type {StreamConfig, StreamSource} from '../jetstream/streams.ts'
 import {MAX_HISTORY} from '../kv/config.ts'
+import type {Asset} from './defaults.ts'
 import {essential} from './essential.ts'
-import {BUCKET_NAMES, SECTIONS} from './format.ts'
-import {isMarked} from './protection.ts'
+import {keepProtection} from './export-replaced.ts'
+import {BUCKET_NAMES, PROTECTION, SECTIONS} from './format.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
 import type {Stored} from './stored.ts'
-import {escapeVariables, withUnit} from './values.ts'
+import {escapeVariables, withUnit, writeProtection} from './values.ts'
 
 /** The contents of a file: the sections with their streams. */
 export type Exported = {streams?: Json[]; buckets?: Json[]; objects?: Json[]}
 
 /** Describes streams with their consumers by the fields that differ from the defaults. */
-export function toSections(found: Stored[]): Exported {
+export function toSections(found: Stored[], findProtection = keepProtection([])): Exported {
+  const protection = (asset: Asset, config: Json) => writeProtection(findProtection(asset, config), PROTECTION)
   const sections = {streams: [] as Json[], buckets: [] as Json[], objects: [] as Json[]}
   for (const {config, consumers} of found) {
     const {name: stream} = config
     const {section, name} = placeOf(config)
     const bucket = section === 'streams' ? undefined : name
-    const fields = {...written(essential({stream}, config), STREAM_FIELDS, bucket), ...protection(config)}
+    const fields = {...written(essential({stream}, config), STREAM_FIELDS, bucket), ...protection({stream}, config)}
     const inner = consumers.map(({name, config: own}) => ({
       name,
       ...written(essential({stream, consumer: name}, own, {stream: config}), CONSUMER_FIELDS),
-      ...protection(own),
+      ...protection({stream, consumer: name}, own),
     }))
     sections[section].push({name, ...fields, ...(inner.length > 0 && {consumers: inner})})
   }
   return Object.fromEntries(Object.entries(sections).filter(([, items]) => items.length > 0))
 }
-
-const protection = (config: Json) => isMarked(config) && {prevent_delete: true}
 
 const BUCKETS = [KV, OBJECT]
 
@@ -83,8 +83,8 @@ export const toYaml = (content: Exported): string => renderYaml(content, {change
  * differ.
  */
 export function isExported(text: string): boolean {
-  // An export never has these.
-  if (/^ +(keys|prevent_update):/m.test(text)) return false
+  // An export never has keys.
+  if (/^ {2}[ -] keys:/m.test(text)) return false
   const content = readRendered(text, (value) => value.replaceAll('$${', () => '${'))
   return (
     isObject(content) && Object.keys(content).every((key) => Object.hasOwn(SECTIONS, key)) && toYaml(content) === text

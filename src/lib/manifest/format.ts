@@ -37,7 +37,7 @@ export const SECTIONS = {
 /** `context` is the name of the context in use. */
 export type Reading = KeySource & {context?: string}
 
-const PROTECTION = ['prevent_update', 'prevent_delete'] as const
+export const PROTECTION = ['prevent_update', 'prevent_delete'] as const
 
 /** Reads a document in any of the formats. Errors are added to it. */
 export function readRoot(source: Reading, root: Value): Resolved[] {

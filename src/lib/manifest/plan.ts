@@ -16,6 +16,7 @@ import {planKeys} from './plan-keys.ts'
 import {forbiddenBy, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
 import type {Wanted} from './read.ts'
+import {withRequiredLimits} from './required-limit.ts'
 import type {Protection} from './values.ts'
 
 /** Concurrent requests. */
@@ -59,8 +60,9 @@ export async function planChanges(
     if (info) streams.set(name, info)
   })
 
+  const limited = await withRequiredLimits(api, wanted, streams)
   const changes = await findLeftovers(api, wanted)
-  await forEachConcurrently(assetsOf(wanted, streams), REQUESTS, async ({asset, config, own, parent}) => {
+  await forEachConcurrently(assetsOf(limited, streams), REQUESTS, async ({asset, config, own, parent}) => {
     const {stream, consumer} = asset
     const info = streams.get(stream)
     const existing = consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))

@@ -1,5 +1,5 @@
 import {dirname, resolve} from 'node:path'
-import {UsageError} from '../errors.ts'
+import {CliError, UsageError} from '../errors.ts'
 import {readNamedBytes} from '../files.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {ownMetadata} from '../jetstream/config/metadata.ts'
@@ -13,6 +13,7 @@ import {filesOf} from './files.ts'
 import {type Reading, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
 import type {Resolved} from './kubernetes.ts'
+import {type Candidate, selectFiles} from './select-files.ts'
 import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
 
@@ -48,30 +49,61 @@ type Found = Located & {file: string; argument: number}
  * @throws UsageError with all errors, each with file, line and column; or if the files define nothing
  */
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
-  const found: Found[] = []
-  const problems: string[] = []
-  const notes = new Set<string>()
-  let hint = HINT
+  const candidates: ReadFile[] = []
   for (const [argument, path] of paths.entries()) {
-    for (const file of filesOf(path)) {
-      const text = await readInputText(file, {name: inputName(file)})
-      const read = readFile(text, file, {...options, notice: (note) => notes.add(note)})
-      for (const one of read.found) found.push({...one, file, argument})
-      problems.push(...read.problems)
-      if (read.problems.length > 0 && isTemplate(text)) hint = TEMPLATE_HINT
-    }
+    for (const file of filesOf(path)) candidates.push(await readCandidate(file, path, argument, options))
   }
-  const chosen = selectTarget(found, options.account)
-  problems.push(...nameProblems(chosen))
+
+  const notes = new Set<string>()
+  const files = selectFiles(candidates, (note) => notes.add(note))
+  for (const file of files) {
+    if (file.error) throw file.error
+    for (const note of file.notes) notes.add(note)
+  }
+
+  const chosen = selectTarget(
+    files.flatMap(({found}) => found),
+    options.account,
+  )
+  const problems = [...files.flatMap((file) => file.problems), ...nameProblems(chosen)]
   if (problems.length > 0) {
     const more = problems.length - MAX_SHOWN
     const shown = more > 0 ? [...problems.slice(0, MAX_SHOWN), `and ${more} more`] : problems
-    throw new UsageError(shown.join('\n'), hint)
+    throw new UsageError(shown.join('\n'), files.some((file) => file.isTemplate) ? TEMPLATE_HINT : HINT)
   }
   for (const note of notes) options.notice(note)
   if (chosen.length === 0)
     throw new UsageError(`${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`, HINT)
   return merge(chosen)
+}
+
+/** Errors and notices are kept until it is known whether the file is configuration. */
+type ReadFile = Omit<Candidate, 'found'> & {
+  found: Found[]
+  problems: string[]
+  notes: string[]
+  isTemplate?: boolean
+  error?: CliError
+}
+
+async function readCandidate(file: string, path: string, argument: number, options: Options): Promise<ReadFile> {
+  const notes: string[] = []
+  const valueFiles: string[] = []
+  const candidate = {file, path, notes, valueFiles}
+  const opened = (valueFile: string) => {
+    valueFiles.push(valueFile)
+    options.opened?.(valueFile)
+  }
+
+  try {
+    const text = await readInputText(file, {name: inputName(file)})
+    const {found, problems} = readFile(text, file, {...options, opened, notice: (note) => notes.push(note)})
+    const located = found.map((one) => ({...one, file, argument}))
+    return {...candidate, found: located, problems, isTemplate: problems.length > 0 && isTemplate(text)}
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return {...candidate, found: [], problems: [], error}
+  }
 }
 
 /** Whether a text is a Helm template. Subject transforms also have functions in braces, such as `{{wildcard(1)}}`. */
@@ -82,7 +114,7 @@ const isTemplate = (text: string) =>
 type Located = Resolved & {place: string}
 
 /** Reads the documents of a file. `problems` are its errors. */
-function readFile(
+export function readFile(
   text: string,
   file: string,
   {env, notice, context, opened}: Options,

@@ -1,19 +1,20 @@
 import {isInteger} from '../integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
-import type {Fields, Kind} from '../jetstream/config/fields.ts'
+import {type Fields, isZero, type Kind} from '../jetstream/config/fields.ts'
 import {newStream} from '../jetstream/config/stream-fields.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
 import {formatNanoseconds, GO_UNITS} from '../units.ts'
 import {type Asset, titleOf} from './defaults.ts'
 import {essential} from './essential.ts'
 import {placeOf, shortOrigin} from './export.ts'
-import {RESOURCES, type Resource, type ResourceKind, VERSION} from './kubernetes-fields.ts'
-import {isMarked} from './protection.ts'
+import {type FindProtection, keepProtection} from './export-replaced.ts'
+import {PROTECTION, RESOURCES, type Resource, type ResourceKind, VERSION} from './kubernetes-fields.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
 import {resourceNames} from './resource-names.ts'
 import type {Stored} from './stored.ts'
 import {CONNECTION} from './targets.ts'
+import {writeProtection} from './values.ts'
 
 /** A resource for the JetStream controller. */
 export type Manifest = {apiVersion: string; kind: string; metadata: {name: string}; spec: Json}
@@ -30,13 +31,24 @@ export function manifestNames(all: string[]): Names {
   }
 }
 
+type Options = {
+  /** The JetStream domain of the streams, if the controller has to name it. */
+  domain?: string
+  findProtection?: FindProtection
+}
+
 /**
  * Describes streams, buckets and consumers as resources of the JetStream controller. A bucket with settings that a
  * KeyValue or ObjectStore cannot have is written as its Stream.
  *
  * @param warn receives a warning about settings that are lost, because the controller has no field for them
  */
-export function toManifests(found: Stored[], names: Names, warn: (text: string) => void): Manifest[] {
+export function toManifests(
+  found: Stored[],
+  names: Names,
+  warn: (text: string) => void,
+  {domain, findProtection = keepProtection([])}: Options = {},
+): Manifest[] {
   return found.flatMap(({config, consumers}) => {
     const {name: stream} = config
     const name = names.Stream.get(stream)!
@@ -52,11 +64,14 @@ export function toManifests(found: Stored[], names: Names, warn: (text: string) 
     ]
     for (const {asset, lost} of described)
       if (lost.length > 0) warn(`WARNING: ${titleOf(asset)}: the controller has no field for ${lost.join(', ')}`)
-    return described.map(({manifest}) => manifest)
+    return described.map(({asset, config, manifest}) => {
+      const protection = writeProtection(findProtection(asset, config), PROTECTION)
+      return {...manifest, spec: {...manifest.spec, ...protection, ...(domain && {jsDomain: domain})}}
+    })
   })
 }
 
-type Described = {asset: Asset; manifest: Manifest; lost: string[]}
+type Described = {asset: Asset; config: Json; manifest: Manifest; lost: string[]}
 
 /** Returns undefined if the controller would create another configuration from a KeyValue or ObjectStore. */
 function describeBucket(config: StreamConfig, names: Names): Described | undefined {
@@ -88,9 +103,7 @@ function describe(
 ): Described {
   const resource: Resource = RESOURCES[kind]
   const {prefix = '', defaults: implied} = resource
-  const fields = essential(asset, config, {...options, implied})
-  // If ack_wait is missing, Kubernetes adds a wait of one nanosecond.
-  if (kind === 'Consumer' && config.ack_wait) fields.ack_wait = config.ack_wait
+  const fields = {...essential(asset, config, {...options, implied}), ...alwaysWritten(kind, config)}
   const {stream, consumer} = asset
   const identity = {
     Stream: {name: stream},
@@ -102,9 +115,19 @@ function describe(
   const spec = {
     ...identity,
     ...specOf(fields, resource.fields, resource, lost),
-    ...(isMarked(config) && {preventDelete: true}),
   }
-  return {asset, manifest: {apiVersion: VERSION, kind, metadata: {name}, spec}, lost}
+  return {asset, config, manifest: {apiVersion: VERSION, kind, metadata: {name}, spec}, lost}
+}
+
+/** Fields that are written even if `apply` has their value as its default, because the controller has another. */
+function alwaysWritten(kind: ResourceKind, config: Json): Json {
+  // Kubernetes adds a wait of one nanosecond.
+  if (kind === 'Consumer') return config.ack_wait ? {ack_wait: config.ack_wait} : {}
+  if (kind !== 'Stream') return {}
+
+  // The controller takes a maximum age of one year, and requests no duplicate window, which with sources means none.
+  const hasWindow = !isZero(config.sources) && !isZero(config.duplicate_window)
+  return {max_age: config.max_age ?? 0, ...(hasWindow && {duplicate_window: config.duplicate_window})}
 }
 
 /** Converts fields to those of the controller. @param lost receives the paths of fields that it does not have */
@@ -148,11 +171,12 @@ export function hasOnlyManifests(text: string): boolean {
   return found.every(isOwn) && manifestsToYaml(found) === text
 }
 
-const ADDED = [...CONNECTION, 'preventUpdate']
+const ADDED = CONNECTION.filter((field) => field !== 'jsDomain')
 
 function isOwn(content: unknown): content is Manifest {
   if (!isObject(content) || !isObject(content.metadata) || !isObject(content.spec)) return false
   const {apiVersion, kind, metadata, spec, ...others} = content
   const names = [...Object.keys(others), ...Object.keys(metadata)]
-  return apiVersion === VERSION && names.join() === 'name' && !ADDED.some((field) => field in (spec as Json))
+  const isKnown = apiVersion === VERSION && Object.hasOwn(RESOURCES, String(kind))
+  return isKnown && names.join() === 'name' && !ADDED.some((field) => field in (spec as Json))
 }

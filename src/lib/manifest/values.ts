@@ -53,6 +53,17 @@ export function readProtection(
   return {preventUpdate: read(update), preventDelete: read(remove)}
 }
 
+/** The fields that `readProtection` reads. */
+export function writeProtection(
+  {preventUpdate, preventDelete}: Protection,
+  [update, remove]: readonly [string, string],
+): Json {
+  return {
+    ...(preventUpdate !== undefined && {[update]: preventUpdate}),
+    ...(preventDelete !== undefined && {[remove]: preventDelete}),
+  }
+}
+
 /**
  * Reads a mapping of fields. Values may have units, and variables as in a shell: `${NAME}`, `${NAME:-default}`. Errors
  * are added to the document. Null stays null, and so does an empty value of a field that is not text.
@@ -86,7 +97,8 @@ export function readFields(
 
 const fieldsOf = ({kind}: Field): Fields => (typeof kind === 'object' && 'fields' in kind ? kind.fields : {})
 
-const SUBJECTS = ['subjects', 'filter_subject', 'filter_subjects']
+const FILTERS = ['filter_subject', 'filter_subjects']
+const SUBJECTS = ['subjects', ...FILTERS]
 
 /**
  * Fields that must not be empty. An empty value, such as that of an unset variable, could delete messages, or change
@@ -108,7 +120,9 @@ function refuseBlank(source: Source, entry: Entry): boolean {
 function readField(source: Source, entry: Entry, name: string, {kind}: Field): unknown {
   const {document} = source
   const {key} = entry
-  if (NEVER_EMPTY.includes(name) && refuseBlank(source, entry)) return undefined
+  // A filter that is empty in the file itself, and not because of a variable, is how other tools write no filter.
+  const isNoFilter = FILTERS.includes(name) && document.isBlank(entry)
+  if (NEVER_EMPTY.includes(name) && !isNoFilter && refuseBlank(source, entry)) return undefined
   if (document.isNull(entry)) return null
   const read = readValue(source, entry, kind, key)
   if (SUBJECTS.includes(name)) for (const subject of [read].flat()) checkWritten(source, entry, subject)

@@ -4,7 +4,7 @@ import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 
 /** A word in the first release, where only spaces and `|` ended it. A pipe or redirection ends the words. */
-const WORD = /\s*(?![;&<]|\d?>>?\s*\S)((?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\|])+)/gy
+const WORD = /\s*(?![;&<]|\d?>>?\s*\S)((?:'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\\.|[^\s'"\\|]+)+)/gy
 
 /** Arguments whose text is stored or sent, and can contain any character. */
 const DATA = ['body', 'value', 'payload']

@@ -150,7 +150,7 @@ export class Shell implements Session {
 
     let failed = 0
     let code = 0
-    /** The exit code of the last switch, or of the failure because of which it was skipped. */
+    /** The exit code of the last switch, or of the failure that skipped it. */
     let switchCode = 0
     for (const {after, words} of steps) {
       if (after === ';') {

@@ -15,6 +15,8 @@ export function isSwitch(words: string[], program: Program): boolean {
   if (name === 'set') return !areHarmless(args.filter((word) => word.startsWith('-')))
   if (name === 'unset') return !areHarmless(args)
 
+  // Finding the command reads a file, which would slow down every line.
+  if (!words.some((word) => (program.commands.names[word] ?? word) === 'context')) return false
   const {id = ''} = findCommand(words, program) ?? {}
   return SELECTING.includes(id) || (id.startsWith('context:') && args.includes('--select'))
 }

@@ -166,9 +166,19 @@ describe('an empty value', () => {
       expect(await stream(`${name}: ${value}`)).toMatch(new RegExp(`^a.yaml:3:\\d+: ${name} is empty`))
   })
 
-  test('is refused for filters and the history of a bucket', async () => {
-    for (const name of ['filter_subject', 'filter_subjects'])
-      expect(await consumer(`${name}: ""`)).toContain(`${name} is empty`)
+  test('is no filter, unless it comes from a variable', async () => {
+    expect(await consumer('filter_subject: "", filter_subjects: [a]')).toMatchObject({filter_subjects: ['a']})
+    expect(await consumer('filter_subject: , filter_subjects: ""')).toMatchObject({
+      filter_subject: null,
+      filter_subjects: [],
+    })
+    expect(await stream('mirror: {name: A, filter_subject: ""}')).toEqual({mirror: {name: 'A', filter_subject: ''}})
+    for (const name of ['filter_subject', 'filter_subjects']) {
+      expect(await consumer(`${name}: "\${UNSET:-}"`)).toContain(`${name} is empty`)
+    }
+  })
+
+  test('is refused for the history of a bucket', async () => {
     expect((await read('buckets: [{name: B, history: ""}]')).error).toContain('history is empty')
   })
 
@@ -253,6 +263,39 @@ streams:
     expect((await readFiles(files, {}, ['f/test', 'f/prod'])).wanted.size).toBe(1)
     expect((await readFiles(files, {}, ['f/test', 'f/test/s.yaml'])).wanted.size).toBe(1)
   })
+
+  describe('a folder and a file in its subfolder', () => {
+    const override = (limit: number) => `streams: [{name: S, max_msgs: ${limit}}]`
+    const base = {'f/s.yaml': 'streams: [{name: S, subjects: [s]}]'}
+
+    test.each([
+      ['f/envs/prod.yaml', 'f/envs/test.yaml', 'f/envs/prod.yaml'],
+      ['f/envs/prod/s.yaml', 'f/envs/test/s.yaml', 'f/envs/prod'],
+      ['f/prod/s.yaml', 'f/test/s.yaml', 'f/prod'],
+    ])('%s overrides the folder, and %s is left out', async (prod, other, path) => {
+      const files = {...base, [prod]: override(1), [other]: 'streams: [{name: S, max_age: "${AGE}"}, {name: TEST}]'}
+      const {wanted, notes} = await readFiles(files, {}, ['f', path])
+      expect([...wanted].map(([name, {config}]) => [name, config])).toEqual([['S', {subjects: ['s'], max_msgs: 1}]])
+      expect(notes).toEqual([`ignored files of other environments: ${other}`])
+    })
+
+    test('other subfolders have to be named', async () => {
+      const files = {...base, 'f/envs/prod.yaml': override(1), 'f/more/t.yaml': 'streams: [{name: T}]'}
+      expect((await readFiles(files, {}, ['f', 'f/envs/prod.yaml'])).error).toContain('whether to read f/more/t.yaml')
+      expect((await readFiles(files, {}, ['f', 'f/more', 'f/envs/prod.yaml'])).wanted.size).toBe(2)
+    })
+  })
+
+  test.each(['{"retries": 3}', '{"name": "shop"}', '[1, 2]', '{ not: [YAML', '\0\0'])(
+    'the value of a key is not read as configuration: %j',
+    async (value) => {
+      for (const file of ['a.json', 'values/z.yaml']) {
+        const files = {'f/b.yaml': `buckets: [{name: B, keys: {k: {file: ./${file}}}}]`, [`f/${file}`]: value}
+        const {wanted} = await readFiles(files, {}, ['f'])
+        expect([...wanted].map(([name, {keys}]) => [name, String(keys?.get('k'))])).toEqual([['KV_B', value]])
+      }
+    },
+  )
 
   test.each([
     '',
