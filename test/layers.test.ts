@@ -104,3 +104,28 @@ describe('layers', () => {
     expect(cyclesOf(new Map(Object.entries(TOPIC_IMPORTS)))).toEqual([])
   })
 })
+
+describe('requests that can remove something', () => {
+  const containing = (pattern: RegExp) => files.filter((file) => pattern.test(withoutComments(file))).sort()
+  const withoutComments = (file: string) => readFileSync(join(SRC, file), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
+
+  test('exist in one file, which requires an announcement', () => {
+    const ofStreams = /STREAM\.(CREATE|UPDATE|DELETE|PURGE|RESTORE|MSG\.DELETE|PEER\.)/
+    const ofOthers = /CONSUMER\.(CREATE|DURABLE|DELETE|RESET)\b|SERVER\.REMOVE|ACCOUNT\.PURGE/
+    expect(containing(ofStreams)).toEqual(['lib/jetstream/loss/requests.ts'])
+    // `auth` only writes subjects into exports.
+    expect(containing(ofOthers)).toEqual(['lib/auth/exports.ts', 'lib/jetstream/loss/requests.ts'])
+  })
+
+  test('skip the announcement only for what this program created itself', () => {
+    expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
+      'lib/bench/workload/buckets.ts',
+      'lib/command.ts',
+      'lib/jetstream/read/ordered.ts',
+      'lib/manifest/follow.ts',
+      'lib/manifest/rehearse.ts',
+      'lib/stream/backup/undo.ts',
+      'lib/subscribe/stream/durable.ts',
+    ])
+  })
+})

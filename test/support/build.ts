@@ -27,6 +27,8 @@ export type Command = {
   /** Without the global flags. */
   flags: Record<string, Flag>
   contradictions?: Record<string, string[]>[]
+  impact: string
+  impactOfFlags?: Record<string, string>
 }
 
 export const readBuildFile = (name: string) => readFileSync(join(BUILD, name), 'utf8')

@@ -54,7 +54,7 @@ export default class ConsumerEdit extends NatsCommand {
       {file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive), 'dry-run': flags['dry-run']},
       {
         announce: (text) => this.announce(text, flags),
-        warn: this.warn,
+        warn: (text) => this.warn(this.withTarget(text)),
         notice: this.notice,
         confirm: (plan) => this.confirmChange(plan, flags),
       },

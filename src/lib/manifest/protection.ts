@@ -63,11 +63,8 @@ export async function protectAffected(
 
   for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
     const affected = [...(change.otherStreams ?? [])]
-    if (change.kind === 'consumer') {
-      // An interest stream deletes messages later, when an inactive consumer is deleted.
-      const deletesLater = change.action === 'update' && (await read(change.stream))?.config.retention === 'interest'
-      if (change.messages > 0 || deletesLater) affected.push(change.stream)
-    }
+    const losesMessages = change.messages > 0 || change.later !== undefined
+    if (change.kind === 'consumer' && losesMessages) affected.push(change.stream)
     for (const name of affected) if (await isProtected(name)) change.forbidden = 'prevent_delete'
   }
 }

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../command.ts'
 import {CliError, describeError, Exit, ExitCode} from '../errors.ts'
 import type {confirmation, Given} from '../flags.ts'
-import {type Announcement, type LossPlan, reportForecasts} from '../jetstream/loss/announcement.ts'
+import {type Announcement, type Forecast, type LossPlan, reportForecasts} from '../jetstream/loss/announcement.ts'
 import type {Text} from '../output/gate.ts'
 import {shortList} from '../output/human.ts'
 
@@ -33,7 +33,7 @@ export abstract class SeveralCommand extends NatsCommand {
   /** Asks for confirmation, and makes one change. @throws as preview */
   protected async changeOne<R extends object>(change: Change, step: Step<R>, flags: Flags) {
     if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
-    reportForecasts(change.forecasts ?? [], {warn: this.warn, notice: this.notice})
+    this.reportLoss(change.forecasts ?? [])
     return this.preview(change.effect, step.expected, change.isChange)
   }
 
@@ -46,13 +46,17 @@ export abstract class SeveralCommand extends NatsCommand {
     const {table, effect, forecasts = [], isChange = true, steps} = plan
     this.announce(table, flags)
     if (flags['dry-run']) {
-      reportForecasts(forecasts, {warn: this.warn, notice: this.notice})
+      this.reportLoss(forecasts)
       this.log(`Would ${effect}`)
       const planned = steps.map(({expected}) => ({...expected, dry_run: true as const}))
       if (isChange) throw new Exit(ExitCode.Different, planned)
       return planned
     }
     return this.runSteps(steps, await this.confirmChange(plan, flags))
+  }
+
+  private reportLoss(forecasts: Forecast[]): void {
+    reportForecasts(forecasts, {warn: (text) => this.warn(this.withTarget(text)), notice: this.notice})
   }
 
   /**

@@ -2,7 +2,7 @@ import {KindCommand} from '../../../lib/bench/command.ts'
 import {jsOrdered} from '../../../lib/bench/kinds/js-ordered.ts'
 
 export default class BenchJsOrdered extends KindCommand {
-  readonly impact = 'reads'
+  readonly impact = 'writes'
   override readonly impactOfFlags = {purge: 'deletes'} as const
   static override summary = 'Benchmark ordered consumers'
   static override description = 'Each client reads the whole stream with its own ordered consumer.'

@@ -5,7 +5,7 @@ import {type ConsumerConfig, consumerInfo, listConsumers} from '../consumers.ts'
 import {isServerAtLeast} from '../requirements.ts'
 import {type StreamInfo, streamSubjects} from '../streams.ts'
 import {isLower, MAX_SUBJECTS} from './limits.ts'
-import {atMost, exactly, type Loss, NO_LOSS} from './loss.ts'
+import {addLosses, atMost, exactly, type Loss, NO_LOSS, whenInactive} from './loss.ts'
 import type {ConsumerOperation, ConsumerReset} from './operation.ts'
 
 const NO_INTEREST = 'messages without interest'
@@ -70,10 +70,10 @@ async function estimateUpdate(
   stream: StreamInfo,
 ): Promise<Loss> {
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
-  const positions = isLower(threshold, before.inactive_threshold) ? 1 : 0
+  const endsSooner = isLower(threshold, before.inactive_threshold) || (isTemporary(after) && !isTemporary(before))
   const isAffected = stream.config.retention === 'interest' && isNarrower(before, after)
   const unselected = isAffected ? await countUnselected(api, stream, before, after) : 0
-  return {...atMost(unselected, NO_INTEREST), positions}
+  return addLosses([atMost(unselected, NO_INTEREST), whenInactive(endsSooner ? 1 : 0, stream)])
 }
 
 function isNarrower(before: ConsumerConfig, after: ConsumerConfig): boolean {

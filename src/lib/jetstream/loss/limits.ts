@@ -3,7 +3,7 @@ import type {JetStreamApi} from '../api.ts'
 import {getMessage} from '../read/get.ts'
 import {isServerAtLeast} from '../requirements.ts'
 import {type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
-import {atMost, exactly, type Loss, mergeLosses} from './loss.ts'
+import {atMost, exactly, type Loss, mergeLosses, whenInactive} from './loss.ts'
 
 /** The maximum number of subjects whose messages are counted. */
 export const MAX_SUBJECTS = 100_000
@@ -18,7 +18,7 @@ export async function estimateNewLimits(api: JetStreamApi, info: StreamInfo, aft
   const {messages} = state
   // Consumers without a threshold get that of the stream, at the latest when the server starts again.
   const isLimited = isLower(after.consumer_limits?.inactive_threshold, config.consumer_limits?.inactive_threshold)
-  const found: Loss[] = [{messages: 0, positions: isLimited ? state.consumer_count : 0}]
+  const found: Loss[] = [whenInactive(isLimited ? state.consumer_count : 0, {...info, config: after})]
   if (messages === 0) return mergeLosses(found, messages)
 
   const hasTooMany = isExceeded(after.max_msgs, messages)

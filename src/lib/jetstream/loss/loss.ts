@@ -1,4 +1,5 @@
 import {type Integer, least, plus} from '../../integers.ts'
+import type {StreamInfo} from '../streams.ts'
 
 /** The data that a server removes because of a request. */
 export type Loss = {
@@ -8,6 +9,8 @@ export type Loss = {
   estimated?: string
   /** Number of consumers that lose their position. */
   positions: number
+  /** The messages that an interest stream deletes at most, if these consumers are deleted for being inactive. */
+  later?: Integer
   /** The streams that lose messages although the request is about another one. */
   otherStreams?: string[]
   /** What could not be found out: `whether JOBS is a work queue`. */
@@ -23,6 +26,13 @@ export const exactly = (messages: Integer): Loss => ({messages, positions: 0})
 export const atMost = (messages: Integer, estimated: string): Loss =>
   messages > 0 ? {messages, estimated, positions: 0} : NO_LOSS
 
+/** Consumers that the server will delete when they are inactive. */
+export const whenInactive = (consumers: number, {config, state}: StreamInfo): Loss => ({
+  messages: 0,
+  positions: consumers,
+  later: consumers > 0 && config.retention === 'interest' ? state.messages : undefined,
+})
+
 /** Adds losses that have no message in common. */
 export function addLosses(losses: Loss[]): Loss {
   const deleting = losses.filter(({messages}) => messages > 0)
@@ -34,6 +44,7 @@ export function addLosses(losses: Loss[]): Loss {
     messages: losses.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0),
     estimated: isEstimated ? [...kinds].join(' and ') : undefined,
     positions: losses.reduce((sum, {positions}) => sum + positions, 0),
+    later: losses.find((loss) => loss.later !== undefined)?.later,
     otherStreams: otherStreams.size > 0 ? [...otherStreams] : undefined,
     unchecked: unchecked.length > 0 ? unchecked.join(', and ') : undefined,
   }

@@ -23,13 +23,14 @@ export type Operation = StreamOperation | ConsumerOperation | ConsumerReset
 type Subject = {action: string; consumer?: string}
 
 /** Describes what an operation deletes: `deletes 5 messages`, `2 consumers lose their position`. */
-export function describeLoss(operation: Subject, {messages, estimated, positions}: Loss): string[] {
+export function describeLoss(operation: Subject, {messages, estimated, positions, later = 0}: Loss): string[] {
   const parts: string[] = []
   if (messages > 0) {
     const deleted = estimated ? `${estimated}, at most ${number(messages)}` : counted(messages, 'message')
     parts.push(`deletes ${deleted}`)
   }
   if (positions > 0) parts.push(describePositions(operation, positions))
+  if (later > 0) parts.push(`the stream then deletes messages without interest, at most ${number(later)}`)
   return parts
 }
 

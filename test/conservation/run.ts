@@ -1,0 +1,234 @@
+import {cpSync} from 'node:fs'
+import {join} from 'node:path'
+import {isDeepStrictEqual} from 'node:util'
+import {expect} from 'vitest'
+import {forEachConcurrently} from '../../src/lib/concurrent.ts'
+import {nats, type Result, type Running, SIMPLE} from '../support/cli.ts'
+import {type Client, connectTo} from '../support/client.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {startProxy} from '../support/proxy.ts'
+import {generator} from '../support/random.ts'
+import {startCluster, startServer, type TestServer} from '../support/server.ts'
+import type {ServerVersion} from '../support/servers.ts'
+import {splitWords} from '../support/shell-words.ts'
+import {SYSTEM} from '../support/system.ts'
+import {findImpact, LINES, type Line, writeFiles} from './lines.ts'
+import {compare, countAnnounced, type Snapshot, settle, takeSnapshot} from './messages.ts'
+import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
+
+// Runs command lines on streams of every shape, and compares the stored messages before and after. A message may only
+// be gone if the output announced at least that many. A reading command changes nothing.
+
+/** `CONSERVATION=all` runs every line on every shape instead of a sample. */
+const IS_COMPLETE = process.env.CONSERVATION === 'all'
+const CONCURRENCY = 3
+
+/** Requests that change nothing, except for a temporary consumer. */
+const READING = new RegExp(
+  [
+    /^\$JS\.API\.(INFO|STREAM\.(INFO|NAMES|LIST|MSG\.GET|SNAPSHOT)|CONSUMER\.(INFO|NAMES|LIST)|DIRECT\.GET)(\.|$)/,
+    /^\$JS\.API\.CONSUMER\.(CREATE|DELETE|MSG\.NEXT)\.\w+\.[\dA-Z]{22}/,
+    /^\$JS\.(FC|SNAPSHOT\.ACK)\./,
+    /^\$SYS\.REQ\.(?!.*\.(KICK|LDM|RELOAD|UPDATE|DELETE)$)/,
+    /^\$SRV\.(PING|INFO|STATS)/,
+    /^_INBOX\./,
+  ]
+    .map(({source}) => source)
+    .join('|'),
+)
+
+/** Lines that affect all accounts. They run when the others are checked. */
+const DISRUPTIVE = /^nats server (cluster|config)/
+
+/** Commands that do more than read, and run until they are interrupted. */
+const ENDLESS = /^nats (reply|service serve|bench (agent|service serve)|subscribe (?!.*--count))/
+/** An earlier interrupt only means that less is checked. */
+const IDLE_MS = 300
+
+/** Topics whose behaviour does not depend on streams. */
+const WITHOUT_STREAMS =
+  /^nats (auth|context|plugins|errors|schema|service|completion|cheat|account tls|rtt|server check credential)\b/
+
+export const usesStreams = ({text}: Line): boolean => !WITHOUT_STREAMS.test(text) && !SYSTEM.test(`${text} `)
+
+type Case = {line: Line; shape: Shape; replicas: number}
+export type Run = Case & {result: Result; requests: string[]; lost: number}
+
+/** An account with streams, and the lines that ran in it. Only the last one can have sent a change. */
+type World = {account: string; client: Client; before: Snapshot; leader: string; runs: Run[]}
+
+type Options = {
+  version?: ServerVersion
+  isCluster?: boolean
+  /** The lines to run on the shape that loses most. */
+  lines: Line[]
+  /** How many lines that use streams to run on each other shape. */
+  sample: number
+}
+
+/** Runs the lines, and expects that none of them breaks a rule. */
+export async function checkConservation(options: Options): Promise<Run[]> {
+  const cases = selectCases(options)
+  const lab = await Lab.start(options, cases.length)
+  const disruptive = cases.filter(({line}) => DISRUPTIVE.test(line.text))
+  const rounds = [cases.filter((one) => !disruptive.includes(one)), disruptive]
+
+  const runs: Run[] = []
+  for (const round of rounds) {
+    const worlds = await lab.run(round, round === rounds[0] ? CONCURRENCY : 1)
+    const faults: string[] = []
+    await forEachConcurrently(worlds, CONCURRENCY, async (world) => void faults.push(...(await findFaults(world))))
+    expect.soft(faults.sort()).toEqual([])
+    runs.push(...worlds.flatMap((world) => world.runs))
+  }
+  return runs
+}
+
+function selectCases({version, isCluster, lines, sample}: Options): Case[] {
+  const {below} = generator(lines.length + sample)
+  const candidates = LINES.filter(usesStreams)
+  const cases = lines.map((line) => ({line, shape: FULL_INTEREST, replicas: 1}))
+  for (const shape of SHAPES.filter(({since}) => !since || version !== '2.9')) {
+    const chosen = IS_COMPLETE ? candidates : Array.from({length: sample}, () => candidates[below(candidates.length)]!)
+    cases.push(...chosen.map((line) => ({line, shape, replicas: isCluster ? 3 : 1})))
+  }
+  return cases
+}
+
+/** Servers with an account for each case. */
+class Lab {
+  private readonly server: TestServer
+  private readonly backups = temporaryFolder()
+  private accounts = 0
+
+  private constructor(server: TestServer) {
+    this.server = server
+  }
+
+  static async start({version, isCluster}: Options, cases: number): Promise<Lab> {
+    const names = Array.from({length: cases + 1}, (_, i) => `A${i + 1}`)
+    const accounts = names.map((name) => `${name} {jetstream: enabled, users: [{user: ${name}, password: p}]}`)
+    const config = `system_account: SYS, accounts {SYS {users: [{user: SYS, password: p}]}, ${accounts.join('\n')}}`
+    const [server] = isCluster
+      ? await startCluster(3, {version, config})
+      : [await startServer({version, config, jetstream: true})]
+    const lab = new Lab(server!)
+    await lab.createBackup()
+    return lab
+  }
+
+  /** The backup of a stream that has a work queue as its source. */
+  private async createBackup(): Promise<void> {
+    const url = login(this.server.url, `A${++this.accounts}`)
+    await (await connectTo(url)).createStream('QUEUE_COPY', {sources: [{name: 'JOBS'}]})
+    const {code, stderr} = await nats.on(() => url)([
+      'stream',
+      'backup',
+      'QUEUE_COPY',
+      join(this.backups, 'QUEUE_COPY'),
+    ])
+    expect({code, stderr}).toMatchObject({code: 0})
+  }
+
+  /** Cases share an account as long as they have only read. */
+  async run(cases: Case[], concurrency: number): Promise<World[]> {
+    const worlds: World[] = []
+    const unchanged = new Map<string, World[]>()
+    await forEachConcurrently(cases, concurrency, async (one) => {
+      const key = `${one.shape.name} ${one.replicas} ${findImpact(one.line) === 'reads'}`
+      const free = unchanged.get(key) ?? []
+      unchanged.set(key, free)
+      const world = free.pop() ?? (await this.createWorld(one))
+      if (world.runs.length === 0) worlds.push(world)
+
+      const run = await this.runLine(one, world)
+      world.runs.push(run)
+      if (run.requests.every((subject) => READING.test(subject))) free.push(world)
+    })
+    return worlds
+  }
+
+  private async createWorld({shape, replicas}: Case): Promise<World> {
+    const account = `A${++this.accounts}`
+    const client = await connectTo(login(this.server.url, account))
+    await createShape(client, shape, replicas)
+    const {cluster} = await client.api('STREAM.INFO.ORDERS')
+    return {account, client, before: await takeSnapshot(client), leader: cluster?.leader ?? this.server.name, runs: []}
+  }
+
+  /** Runs a line through a proxy that records the subjects of its messages. */
+  private async runLine(one: Case, {account, leader}: World): Promise<Run> {
+    const sent: Buffer[] = []
+    const proxy = await startProxy(this.server, (client, upstream) => {
+      client.on('data', (chunk) => sent.push(chunk))
+      client.setNoDelay().pipe(upstream.setNoDelay()).pipe(client)
+    })
+    const url = login(proxy.url, SYSTEM.test(`${one.line.text} `) ? 'SYS' : account)
+    const text = one.line.text.replaceAll('ACCOUNT', account).replace('LEADER', leader).replace(' URL', ` ${url}`)
+    const home = temporaryFolder()
+    writeFiles(home, url)
+    cpSync(this.backups, join(home, 'backups'), {recursive: true})
+
+    const options = {home, cwd: home, env: {EDITOR: 'true'}}
+    const program = nats.on(() => url)
+    const running = SIMPLE.test(text)
+      ? program.start(splitWords(text).slice(1), options)
+      : program.startShell(text, options)
+    const mayBeEndless = findImpact(one.line) === 'reads' || ENDLESS.test(text)
+    if (mayBeEndless) await interruptWhenIdle(running, sent)
+    const result = await running.done
+
+    const published = Buffer.concat(sent)
+      .toString('latin1')
+      .matchAll(/(?:^|\r\n)H?PUB (\S+)/g)
+    return {...one, result, requests: [...published].map(([, subject]) => subject!), lost: 0}
+  }
+}
+
+const login = (url: string, user: string) => url.replace('://', `://${user}:p@`)
+
+/** Interrupts a command that has connected, once it sends nothing any more. */
+async function interruptWhenIdle(running: Running, sent: Buffer[]): Promise<void> {
+  let seen = 0
+  const timer = setInterval(() => {
+    if (seen > 0 && sent.length === seen) running.kill('SIGINT')
+    seen = sent.length
+  }, IDLE_MS)
+  await running.done.finally(() => clearInterval(timer))
+}
+
+async function findFaults({client, before, runs}: World): Promise<string[]> {
+  await settle(client)
+  const after = await takeSnapshot(client)
+  const last = runs.at(-1)!
+  const where = `on ${last.shape.name} with ${last.replicas} replicas`
+  const faults = runs
+    .filter(({result}) => /\n +at /.test(result.stderr))
+    .map((run) => `${run.line.text}: ${run.result.stderr}`)
+
+  if (findImpact(last.line) === 'reads') {
+    for (const {line, requests} of runs) {
+      // The message of `trace` has a header with which servers do not deliver it.
+      const changes = requests.filter((subject) => !READING.test(subject) && line.command.id !== 'trace')
+      if (changes.length > 0) faults.push(`${line.text} sent ${[...new Set(changes)]}`)
+    }
+    const suspects = runs.filter(({requests}) => requests.some((subject) => /CREATE|^[a-z]/.test(subject)))
+    if (!isDeepStrictEqual(before, after)) faults.push(`changed ${where}: ${suspects.map(({line}) => line.text)}`)
+    return faults
+  }
+
+  const {stdout, stderr} = last.result
+  let unexplained = 0
+  for (const {lost, received} of compare(before, after)) {
+    const unseen = lost.filter(({data = ''}) => !(data && stdout.includes(atob(data))))
+    unexplained += Math.max(0, unseen.length - (publishesForUser(last.line) ? received : 0))
+    last.lost += lost.length
+  }
+  const announced = countAnnounced(`${stdout}\n${stderr}`)
+  if (unexplained > announced) faults.push(`${last.line.text} ${where}: ${unexplained} lost, ${announced} announced`)
+  return faults
+}
+
+/** Limits apply to the messages that a user publishes as they do to those of any client. */
+const publishesForUser = ({command: {id, args, flags}}: Line): boolean =>
+  !id.startsWith('bench:') && ['body', 'value', 'payload', 'revision'].some((name) => name in args || name in flags)
