@@ -3,9 +3,10 @@ import {NotFoundError} from '../errors.ts'
 import {type Integer, minus, plus} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
+import {startOfLast} from '../jetstream/read/last.ts'
 import {type Position, parsePosition} from '../jetstream/read/position.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import {type StreamState, startOfLast, streamState} from '../jetstream/read/start.ts'
+import {type StreamState, streamState} from '../jetstream/read/start.ts'
 import {toJson} from '../json.ts'
 import {checkSubject} from '../message/subject.ts'
 import type {Styles, Text} from '../output/gate.ts'
@@ -139,7 +140,7 @@ export class MessageView implements View {
     const count = Math.max(1, size.height - 1)
     const place = shown === 'next' ? {from: {sequence: await this.options.next!()}} : shown
     const state = await streamState(api, stream)
-    const {firstSequence, lastSequence, messages} = state
+    const {firstSequence, lastSequence, messages, retention} = state
     const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
     if (wanted === this.shown && !this.isOld) return
     const rows: Row[] = []
@@ -151,7 +152,7 @@ export class MessageView implements View {
     }
     const start = await this.startOf(place, count, state)
     if (messages > 0 && !('sequence' in start && start.sequence > lastSequence))
-      await readSlice(api, {stream, subjects, start, end: lastSequence}, {message}, {warn() {}})
+      await readSlice(api, {stream, subjects, start, end: lastSequence, retention}, {message}, {warn() {}})
     if (shown !== this.place || subjects[0] !== this.subjects[0]) return
     if (rows.length === 0 && typeof shown === 'object') {
       this.go('newest')

@@ -37,7 +37,7 @@ export function watchLife(connection: NatsConnection, events: LifeEvents): () =>
 type WatchedWork = Omit<LifeEvents, 'closed'> & {
   interrupt?: AbortSignal
   /** Called regularly, to notice missing responses. */
-  check(): void
+  check?(): void
   /** Milliseconds between the checks. */
   interval?: number
 }
@@ -52,7 +52,7 @@ export async function whileConnected(connection: NatsConnection, work: Promise<v
   const {failed, fail} = failure()
   const closed = () => fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchLife(connection, {...events, closed})
-  const timer = setInterval(check, interval)
+  const timer = check && setInterval(check, interval)
   let end = () => {}
   const interrupted = new Promise<void>((resolve) => {
     end = resolve

@@ -38,7 +38,7 @@ export const intercept = (receiver: Receiver, message: Receiver['message']): Rec
  */
 export async function readNewest(
   api: JetStreamApi,
-  {stream, subjects, headersOnly}: Pick<Slice, 'stream' | 'subjects' | 'headersOnly'>,
+  {stream, subjects, headersOnly, retention}: Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'retention'>,
   receiver: Receiver,
   isKnown: (subject: string) => boolean,
   {lastSequence = 0, ...context}: ReadContext & {lastSequence?: Integer},
@@ -52,7 +52,7 @@ export async function readNewest(
     return receiver.message(frame, delivered)
   })
   const read = (start: Start, end: Slice['end'], resumes: boolean) =>
-    readSlice(api, {stream, subjects, start, end, headersOnly}, inner, {...context, resumes})
+    readSlice(api, {stream, subjects, start, end, headersOnly, retention}, inner, {...context, resumes})
   const presentEnd = async () => (await currentEnd(api, stream, warn)).end
   // After the first reading, a missing server or leader is no reason to give up.
   const insist = <T>(work: () => Promise<T>) =>

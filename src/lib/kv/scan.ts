@@ -40,7 +40,8 @@ export async function scanKeys(
   const isKnown = (subject: string) => seen.find(Buffer.from(subject)) >= 0
   const lastSequence = bucket.info?.state.last_seq
   const options = {...context, lastSequence}
-  await ofReading(bucket, readNewest(api, {stream, subjects, headersOnly}, inner, isKnown, options))
+  const source = {stream, subjects, headersOnly, retention: bucket.info?.config.retention}
+  await ofReading(bucket, readNewest(api, source, inner, isKnown, options))
   return count
 }
 
@@ -67,7 +68,8 @@ export async function readRevisions(bucket: Bucket, keys: string[], receiver: Re
   const {subjects} = keyFilter(bucket, keys)
   const end = info?.state.last_seq ?? (await ofReading(bucket, currentEnd(api, stream, context.warn))).end
   if (end === 0) return
-  await ofReading(bucket, readSlice(api, {stream, subjects, start: {sequence: 1}, end}, receiver, context))
+  const slice = {stream, subjects, start: {sequence: 1}, end, retention: info?.config.retention}
+  await ofReading(bucket, readSlice(api, slice, receiver, context))
 }
 
 /**

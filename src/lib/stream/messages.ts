@@ -3,9 +3,10 @@ import {count, Flags, type Given} from '../flags.ts'
 import {type Integer, least} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {StoredMessage} from '../jetstream/read/get.ts'
+import {startOfLast} from '../jetstream/read/last.ts'
 import {type Position, parsePosition} from '../jetstream/read/position.ts'
 import type {Slice} from '../jetstream/read/slice.ts'
-import {currentEnd, type StreamState, startOfLast, streamState} from '../jetstream/read/start.ts'
+import {currentEnd, type StreamState, streamState} from '../jetstream/read/start.ts'
 import {decodeHeaders, type HeaderList, type Message} from '../message/headers.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../message/record.ts'
 import {dateTime, duration} from '../output/human.ts'
@@ -131,5 +132,5 @@ function unlessEmpty(slice: Slice & {start: Position}, state: StreamState | unde
   const {start, end} = slice
   if (!state) return slice
   const isBeyond = 'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
-  return state.messages === 0 || isBeyond ? undefined : slice
+  return state.messages === 0 || isBeyond ? undefined : {...slice, retention: state.retention}
 }

@@ -14,6 +14,7 @@ const users: Record<string, Permissions> = {
   noget: deny('$JS.API.STREAM.MSG.GET.>'),
   nopurge: deny('$JS.API.STREAM.PURGE.>'),
   noconsumer: deny('$JS.API.CONSUMER.CREATE.>'),
+  noread: deny('$JS.API.CONSUMER.CREATE.>', '$JS.API.STREAM.MSG.GET.>', '$JS.API.DIRECT.GET.>'),
   nodirect: deny('$JS.API.DIRECT.GET.>'),
   noinfo: deny('$JS.API.STREAM.INFO.>', '$JS.API.STREAM.LIST', '$JS.API.CONSUMER.DELETE.>'),
   nodelete: deny('$JS.API.STREAM.DELETE.>'),
@@ -37,15 +38,14 @@ test.each([
   ['noget', 'object put OB --name new', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
   ['noinbox', 'object put OB --name new', '_INBOX.'],
   ['noget', 'object get OB x -O -', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
-  ['noconsumer', 'object get OB x -O -', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
   ['noinbox', 'object get OB x -O -', '_INBOX.'],
   ['noinfo', 'object edit OB --ttl 1h', '$JS.API.STREAM.INFO.OBJ_OB'],
   ['noupdate', 'object edit OB --ttl 1h', '$JS.API.STREAM.UPDATE.OBJ_OB'],
   ['noupdate', 'object seal OB -f', '$JS.API.STREAM.UPDATE.OBJ_OB'],
   ['nocreate', 'object add OTHER', '$JS.API.STREAM.CREATE.OBJ_OTHER'],
   ['noinfo', 'object ls', '$JS.API.STREAM.LIST'],
-  ['noconsumer', 'object ls OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
-  ['noconsumer', 'object watch OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
+  ['noread', 'object ls OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
+  ['noread', 'object watch OB', '$JS.API.CONSUMER.CREATE.OBJ_OB.'],
   ['noget', 'object info OB x', '$JS.API.STREAM.MSG.GET.OBJ_OB'],
   ['nometa', 'object del OB x -f', '$O.OB.M.eA=='],
   ['nodelete', 'object del OB --whole -f', '$JS.API.STREAM.DELETE.OBJ_OB'],
@@ -78,7 +78,7 @@ test('commands work without permissions that they do not need', async () => {
     stdout: expect.stringContaining('nodirect\n'),
     code: 0,
   })
-  const shown = await as('noconsumer', 'object info LESS')
+  const shown = await as('noread', 'object info LESS')
   expect(shown).toMatchObject({stdout: expect.stringContaining('Bucket Name: LESS'), code: 0})
   expect(shown.stderr).toContain('objects are not counted: not permitted to publish to "$JS.API.CONSUMER.CREATE')
   expect((await as('noinfo', 'object del LESS --whole -f')).stderr).toMatch(/^\S+ Deleted bucket LESS\n$/)

@@ -19,6 +19,7 @@ const users: Record<string, Permissions> = {
     '$JS.API.CONSUMER.DELETE.>',
   ),
   nocreate: denied('$JS.API.CONSUMER.CREATE.>'),
+  noread: denied('$JS.API.CONSUMER.CREATE.>', '$JS.API.STREAM.MSG.GET.>', '$JS.API.DIRECT.GET.>'),
   nonames: denied('$JS.API.STREAM.NAMES'),
   nodelete: denied('$JS.API.STREAM.DELETE.>'),
   noflow: denied('$JS.FC.>'),
@@ -50,6 +51,8 @@ test.each([
   ['nolook', 'stream grep S "[89]" --raw', '8\n9\n'],
   ['nolook', 'sub --stream S --raw -T', numbers(10)],
   ['nolook', 'sub --stream S --raw --last --count 1', '9\n'],
+  ['nocreate', 'stream cat S --raw', numbers(10)],
+  ['directonly', 'stream cat S --raw', numbers(10)],
   ['directonly', 'sub --stream S --direct --raw -T', numbers(10)],
   ['directonly', 'sub --stream S s.2 --direct --raw -T', '5\n'],
   ['directonly', 'sub --stream S --direct --raw --count 3', numbers(3)],
@@ -68,8 +71,8 @@ test('reading warns if a missing permission makes the end of the stream less cer
 })
 
 test.each([
-  ['nocreate', 'stream cat S', CREATE],
-  ['nocreate', 'sub --stream S -T', CREATE],
+  ['noread', 'stream cat S', CREATE],
+  ['noread', 'sub --stream S -T', CREATE],
   ['nodirect', 'sub --stream S --direct', '$JS.API.DIRECT.GET.S'],
   ['nolook', 'stream cat S --last 3', '$JS.API.STREAM.INFO.S'],
   ['nonames', 'stream ls -n', '$JS.API.STREAM.NAMES'],

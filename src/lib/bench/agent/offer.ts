@@ -127,6 +127,7 @@ const FACTS: {[fact in keyof Facts]-?: (value: unknown) => boolean} = {
   direct: isFlag,
   values: isCount,
   consumer: isConsumer,
+  retention: (value) => typeof value === 'string',
 }
 
 /** Checks what the coordinator has found out about the stream or bucket. @throws UsageError */

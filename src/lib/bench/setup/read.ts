@@ -24,7 +24,12 @@ async function findStream({plan, api}: SetupContext): Promise<StreamInfo> {
 
 /** `js ordered` */
 export async function setUpReading(context: SetupContext): Promise<Setup> {
-  return {facts: {}, stream: (await findStream(context)).config}
+  const {config} = await findStream(context)
+  const {name, retention = 'limits'} = config
+  if (retention !== 'limits') {
+    context.warn(`Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`)
+  }
+  return {facts: {retention}, stream: config}
 }
 
 /** `js get sync` */

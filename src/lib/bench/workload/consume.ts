@@ -242,12 +242,13 @@ class Puller implements Workload, Receiver<void> {
 }
 
 /** `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17). */
-export function readOrdered({plan, client, warn}: WorkloadOptions): Workload {
+export function readOrdered({plan, client, facts, warn}: WorkloadOptions): Workload {
   const slice: Slice = {
     stream: plan.stream!.name,
     subjects: plan.consumer?.filter ?? [],
     start: {sequence: 1},
     batch: plan.batch,
+    retention: facts.retention,
   }
   return {
     async work({tally, share, signal}) {

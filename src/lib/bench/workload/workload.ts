@@ -20,6 +20,8 @@ export type Facts = {
   /** The number of keys or objects. */
   values?: number
   consumer?: ConsumerConfig
+  /** The retention policy of the stream. */
+  retention?: string
 }
 
 export type WorkloadOptions = {

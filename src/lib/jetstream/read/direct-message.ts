@@ -66,7 +66,7 @@ export function frameOf(subject: string, headers: Buffer, body: Buffer): Frame {
 /** Converts a stored message to the format of a received one. */
 export const toReceived = ({subject, hdrs = '', data = '', seq, time}: StoredMessage): [Frame, Delivered] => [
   frameOf(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
-  {sequence: seq, time: Date.parse(time), pending: 0},
+  {sequence: seq, time: parseTime(time), pending: 0},
 ]
 
 /** Milliseconds since the epoch, to the microsecond, unlike Date.parse. */

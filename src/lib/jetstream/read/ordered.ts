@@ -220,7 +220,7 @@ type CreatedConsumer = {
   maxBatch: number
 }
 
-/** Creates a temporary consumer without acknowledgements. */
+/** Creates a temporary consumer without acknowledgements. That can delete messages: ask `chooseGetter` first. */
 export async function createConsumer(api: JetStreamApi, options: ConsumerOptions): Promise<CreatedConsumer> {
   const {stream, start, headersOnly, deliver, name = nuid.next()} = options
   // The server requires subjects for last_per_subject.

@@ -1,20 +1,15 @@
 import {whileConnected} from '../../connection/watch.ts'
-import {isDenied} from '../../errors.ts'
-import {type Integer, minus, plus} from '../../integers.ts'
+import {describeError, ExitCode, isDenied} from '../../errors.ts'
+import {greatest, type Integer, minus, plus} from '../../integers.ts'
 import {isConnected} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
-import {
-  allowsNoConsumer,
-  HEARTBEAT_MS,
-  type Mode,
-  type OrderedConsumer,
-  type OrderedReader,
-  orderedConsumer,
-} from './ordered.ts'
+import type {Getter} from './getter.ts'
+import {chooseGetter, findRetention, keepsDeadMessages, replaceConsumer} from './method.ts'
+import {HEARTBEAT_MS, type Mode, type OrderedConsumer, type OrderedReader, orderedConsumer} from './ordered.ts'
 import type {Start} from './position.ts'
 import {isBehind, type ReadContext, reachedEnd, retryRead, type Slice} from './slice.ts'
 import {walk} from './walk.ts'
@@ -27,9 +22,8 @@ const MISSED_HEARTBEATS = 2
 const MAX_MISSED_HEARTBEATS = 60
 
 /**
- * Reads a part of a stream in order, without gaps or duplicates. If its consumer is lost, a new one continues after the
- * last message. It uses push consumers, which are faster, unless the deliver subject does not reach us (the API of
- * another account or domain) or a push consumer fell silent.
+ * Reads a part of a stream in order, without gaps or duplicates, and without changing the stream: with a temporary
+ * consumer, or with gets where that could delete messages or is not permitted.
  *
  * Resolves at the end of the slice, when the receiver wants no more, or when it is interrupted.
  *
@@ -37,14 +31,59 @@ const MAX_MISSED_HEARTBEATS = 60
  *   reading is not permitted
  */
 export async function readSlice(api: JetStreamApi, slice: Slice, receiver: Receiver, context: ReadContext) {
-  const {warn, interrupt, resumes = false} = context
+  const {interrupt} = context
   if (interrupt?.aborted) return
+  let method: Method | undefined
+  const choosing = chooseMethod(api, slice, context).then((chosen) => {
+    method = chosen
+  })
+  await whileConnected(api.connection, choosing, {interrupt})
+  if (!method || interrupt?.aborted) return
+
+  const {getter, untilDrained} = method
+  if (!getter) return readWithConsumer(api, slice, receiver, context)
+  const sequence = await walk(api, getter, slice, receiver, {...context, untilDrained})
+  if (sequence === undefined || interrupt?.aborted) return
+  await readWithConsumer(api, {...slice, start: {sequence}}, receiver, {...context, resumes: true})
+}
+
+/** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
+type Method = {getter?: Getter; untilDrained?: boolean}
+
+async function chooseMethod(api: JetStreamApi, slice: Slice, context: ReadContext): Promise<Method> {
+  const {warn, interrupt, resumes} = context
+  const choose = async (): Promise<Method> => {
+    if (interrupt?.aborted) return {}
+    const retention = slice.retention ?? (await findRetention(api, slice.stream))
+    const getter = await chooseGetter(api, slice.stream, retention, warn)
+    // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old messages are gone,
+    // because a new one is only stored for consumers that wait for it.
+    const isFollowing = getter !== undefined && retention === 'interest' && slice.end === undefined
+    return {getter, untilDrained: isFollowing && (await keepsDeadMessages(api))}
+  }
+
+  const position = 'sequence' in slice.start ? greatest(0, minus(slice.start.sequence, 1)) : 0
+  if (resumes) return retryRead(api, slice, position, choose)
+  try {
+    return await choose()
+  } catch (error) {
+    if (describeError(error).exitCode !== ExitCode.Unreachable) throw error
+    return retryRead(api, slice, position, choose)
+  }
+}
+
+/**
+ * If the consumer is lost, a new one continues after the last message. Push consumers are used, which are faster, unless
+ * the deliver subject does not reach us (the API of another account or domain) or a push consumer fell silent.
+ */
+async function readWithConsumer(api: JetStreamApi, slice: Slice, receiver: Receiver, context: ReadContext) {
+  const {warn, interrupt, resumes = false} = context
   const reading = new Reading(api, slice, receiver, warn)
   try {
     await reading.run(resumes, interrupt)
   } catch (error) {
-    if (!allowsNoConsumer(error)) throw error
-    await walk(api, slice, reading.position, receiver, interrupt)
+    const getter = await replaceConsumer(api, slice.stream, error)
+    await walk(api, getter, slice, receiver, {...context, position: reading.position})
   }
 }
 

@@ -29,6 +29,8 @@ export type Slice = {
   batch?: number
   /** Ends with the last message stored before this time, in milliseconds since the epoch. */
   until?: number
+  /** The retention policy of the stream, if it was just requested. This saves a request. */
+  retention?: string
 }
 
 export type ReadContext = {

@@ -50,8 +50,8 @@ export async function slicesOf(
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: startOf(flags), headersOnly}
   if (flags['terminate-at-end']) {
-    const {end} = await currentEnd(api, stream, warn)
-    return [{...slice, end}]
+    const {state, end} = await currentEnd(api, stream, warn)
+    return [{...slice, end, retention: state?.retention}]
   }
   if (!flags['last-per-subject']) return [slice]
   // After the last messages that exist now, every new message is read, not only the last one of each subject.

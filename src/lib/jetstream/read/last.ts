@@ -1,0 +1,80 @@
+import {greatest, half, type Integer, minus, plus, times} from '../../integers.ts'
+import type {JetStreamApi} from '../api.ts'
+import {getBatches} from './batches.ts'
+import type {Getter} from './getter.ts'
+import {chooseGetter, replaceConsumer} from './method.ts'
+import {createConsumer, removeConsumer} from './ordered.ts'
+import type {StreamState} from './start.ts'
+
+/** The sequence of the first of the newest `last` messages on the subjects; without subjects, of all messages. */
+export async function startOfLast(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  last: number,
+  state: StreamState,
+): Promise<Integer> {
+  const isWhole = state.messages === minus(plus(state.lastSequence, 1), state.firstSequence)
+  if (last === 0 || (isWhole && subjects.length === 0)) return before(state, last)
+
+  // Reading the messages afterwards prints the same warnings.
+  const getter = await chooseGetter(api, stream, state.retention, () => {})
+  if (getter) return walkBack(getter, subjects, last, state)
+  try {
+    return await search(api, {stream, subjects}, last, state)
+  } catch (error) {
+    return walkBack(await replaceConsumer(api, stream, error), subjects, last, state)
+  }
+}
+
+type Source = {stream: string; subjects: string[]}
+
+/** The sequence `distance` before the end, or the first one. */
+const before = ({firstSequence, lastSequence}: StreamState, distance: Integer) =>
+  greatest(firstSequence, minus(plus(lastSequence, 1), distance))
+
+/** `startOfLast`, using the number of pending messages of consumers that start at different sequences. */
+async function search(api: JetStreamApi, source: Source, last: number, state: StreamState): Promise<Integer> {
+  const end = plus(state.lastSequence, 1)
+  // The difference does not contain messages that are stored during the search.
+  const countFrom = async (sequence: Integer) =>
+    (await pendingFrom(api, source, sequence)) - (await pendingFrom(api, source, end))
+  // Goes back in growing steps, and then halves the last one.
+  let tooFew = end
+  let enough = state.firstSequence
+  for (let distance: Integer = last; before(state, distance) > enough; distance = times(distance, 4)) {
+    const sequence = before(state, distance)
+    if ((await countFrom(sequence)) < last) tooFew = sequence
+    else enough = sequence
+  }
+  while (minus(tooFew, enough) > 1) {
+    const middle = plus(enough, half(minus(tooFew, enough)))
+    if ((await countFrom(middle)) < last) tooFew = middle
+    else enough = middle
+  }
+  return enough
+}
+
+/** The number of messages from a sequence on. */
+async function pendingFrom(api: JetStreamApi, source: Source, sequence: Integer): Promise<number> {
+  const {name, pending} = await createConsumer(api, {...source, start: {sequence}})
+  await removeConsumer(api, source.stream, name)
+  return pending
+}
+
+/** `startOfLast` with gets: reads the messages before the end, in growing steps. */
+async function walkBack(getter: Getter, subjects: string[], count: number, state: StreamState): Promise<Integer> {
+  let missing = count
+  let last = state.lastSequence
+  for (let distance: Integer = count; ; distance = times(distance, 2)) {
+    const first = before(state, distance)
+    const sequences: Integer[] = []
+    for await (const batch of getBatches(getter, {subjects, first: greatest(1, first), last})) {
+      sequences.push(...batch.map(({delivered}) => delivered.sequence))
+    }
+    if (sequences.length >= missing || first === state.firstSequence) return sequences.at(-missing) ?? first
+
+    missing -= sequences.length
+    last = minus(first, 1)
+  }
+}
