@@ -1,6 +1,6 @@
 import {NatsCommand} from '../lib/command.ts'
 import {CliError, ExitCode} from '../lib/errors.ts'
-import {writeOwnFile} from '../lib/files.ts'
+import {writeNamedFile} from '../lib/files.ts'
 import {Args, count, examples, Flags, limit, text, valueFlag, withFallbacks} from '../lib/flags.ts'
 import {showLive} from '../lib/output/live-screen.ts'
 import {
@@ -76,7 +76,7 @@ export default class Top extends NatsCommand {
     if (result.problem) throw new CliError(`${name}: ${result.problem}`, {exitCode: ExitCode.Timeout})
     const text = delimiter === undefined ? renderTop(result, view) : renderDelimited(result, view, delimiter).trimEnd()
     if (output === undefined || output === '-') this.log(text)
-    else writeOwnFile(output, `${text}\n`)
+    else writeNamedFile(output, `${text}\n`, this.warn)
     return result
   }
 }

@@ -78,6 +78,33 @@ export function writeOwnFile(path: string, text: string | Uint8Array): void {
   replaceFile(path, text)
 }
 
+/** Like `writeOwnFile`, for a file named on the command line: reports if it replaces one. */
+export function writeNamedFile(path: string, text: string, warn: (text: string) => void): void {
+  const reportReplaced = watchReplacement(path, warn)
+  writeOwnFile(path, text)
+  reportReplaced()
+}
+
+/**
+ * Call this before writing a file that the user named, and the returned function afterwards. It reports if a file with
+ * content was replaced.
+ */
+export function watchReplacement(path: string, warn: (text: string) => void): () => void {
+  const isReplacing = hasContent(path)
+  return () => {
+    if (isReplacing) warn(`Replaced the existing file ${path}`)
+  }
+}
+
+function hasContent(path: string): boolean {
+  try {
+    return streamAt(path) === undefined && statSync(path).size > 0
+  } catch {
+    // If the path is invalid, writing fails with a better error.
+    return false
+  }
+}
+
 /** The target of a path, which may not exist yet. */
 export function followLink(path: string): string {
   try {

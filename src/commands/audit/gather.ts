@@ -2,6 +2,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {ArchiveFile} from '../../lib/diagnosis/audit/archive-file.ts'
 import {ALL_SOURCES, addMetadata, type Gathering, gather} from '../../lib/diagnosis/audit/gather.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
+import {watchReplacement} from '../../lib/files.ts'
 import {emptyIsNone, examples, Flags} from '../../lib/flags.ts'
 import {bytes, counted, fileTime} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
@@ -63,7 +64,9 @@ If a server does not answer, the archive lists what is missing, and the exit cod
       progress?.update(done)
     }).finally(() => progress?.finish())
     await addMetadata(gathering, this.config.version)
+    const reportReplaced = watchReplacement(output, this.warn)
     const size = await archive.finish()
+    reportReplaced()
 
     this.log(`Archive created at: ${output} (${counted(size.files, 'file')}, ${bytes(size.bytes)})`)
     if (interrupt.aborted) throw interrupt.reason

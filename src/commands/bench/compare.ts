@@ -40,7 +40,7 @@ export default class BenchCompare extends NatsCommand {
     const {args, flags} = await this.parse(BenchCompare)
     this.finishChanges()
     const assertions = (flags.assert ?? []).map(parseAssertion)
-    const reports = openReports({html: flags.html})
+    const reports = openReports({html: flags.html}, this.warn)
     if (args.files.filter((file) => file === '-').length > 1) throw new UsageError('stdin (-) can be given only once')
     const files = await Promise.all(args.files.map((file) => readResults(file, this.interrupt)))
     const isSingle = files.length === 1

@@ -4,7 +4,7 @@ import {addFlags, type ConsumerOptions, contradictions} from '../../lib/consumer
 import {askConsumer, askMode, askName, checkAnswers} from '../../lib/consumer/config/questions.ts'
 import {renderConsumerInfo} from '../../lib/consumer/info.ts'
 import {consumerAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {writeOwnFile} from '../../lib/files.ts'
+import {writeNamedFile} from '../../lib/files.ts'
 import {Args, Flags, text} from '../../lib/flags.ts'
 import {explainFailure} from '../../lib/jetstream/api.ts'
 import {type ConfigFile, checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
@@ -58,7 +58,7 @@ export default class ConsumerAdd extends NatsCommand {
       if (file) checkKnownFields(file, CONSUMER_FIELDS)
       if (flags.validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
       if (flags.output !== undefined) {
-        writeOwnFile(flags.output, `${toJson(config, 2)}\n`)
+        writeNamedFile(flags.output, `${toJson(config, 2)}\n`, this.warn)
         this.notice(`Wrote the configuration to ${flags.output}`)
       }
       return config

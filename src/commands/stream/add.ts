@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
-import {writeOwnFile} from '../../lib/files.ts'
+import {writeNamedFile} from '../../lib/files.ts'
 import {Args, examples, Flags, ignoredAll, text} from '../../lib/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
@@ -64,7 +64,7 @@ export default class StreamAdd extends NatsCommand {
       const draft = file ? config : draftOf(config)
       if (flags.validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
       if (flags.output !== undefined) {
-        writeOwnFile(flags.output, `${toJson(draft, 2)}\n`)
+        writeNamedFile(flags.output, `${toJson(draft, 2)}\n`, this.warn)
         this.notice(`Wrote the configuration of ${config.name} to ${flags.output}`)
       }
       return draft

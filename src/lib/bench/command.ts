@@ -41,7 +41,7 @@ export abstract class BenchCommand extends NatsCommand {
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
     if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
     const {csv, hgrm, histogram, html} = options
-    const reports = openReports({csv, hgrm, histogram, html})
+    const reports = openReports({csv, hgrm, histogram, html}, this.warn)
     const {runBench} = await import('./engine.ts')
     const host = await this.host(options)
     host.agents?.checkClients(rolesOf(plan).length)

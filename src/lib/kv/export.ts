@@ -1,7 +1,7 @@
 import {closeSync, openSync, rmSync} from 'node:fs'
 import {dirname} from 'node:path'
 import {CliError} from '../errors.ts'
-import {followLink, streamAt} from '../files.ts'
+import {followLink, streamAt, watchReplacement} from '../files.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
 import {writeMessages} from '../jetstream/output.ts'
 import type {ReadContext} from '../jetstream/read/slice.ts'
@@ -25,10 +25,13 @@ type ExportOptions = ReadContext & {
  *
  * @throws as scanKeys
  */
-export function exportBucket(bucket: Bucket, options: ExportOptions): Promise<number> {
+export async function exportBucket(bucket: Bucket, options: ExportOptions): Promise<number> {
   const {file} = options
   if (file === undefined) return writeEntries(bucket, options, 1)
-  return writeFileAtomically(file, (fd) => writeEntries(bucket, options, fd))
+  const reportReplaced = watchReplacement(file, options.warn)
+  const count = await writeFileAtomically(file, (fd) => writeEntries(bucket, options, fd))
+  reportReplaced()
+  return count
 }
 
 async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number): Promise<number> {

@@ -1,7 +1,7 @@
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '../../errors.ts'
-import {followLink, replaceFile} from '../../files.ts'
+import {followLink, replaceFile, watchReplacement} from '../../files.ts'
 import {renderCsv} from '../../output/csv.ts'
 import {quote} from '../../secrets.ts'
 import type {Role} from '../plan.ts'
@@ -50,7 +50,7 @@ const MODE = 0o666
  *
  * @throws UsageError that names the flag and the file
  */
-export function openReports(paths: ReportPaths): Reports {
+export function openReports(paths: ReportPaths, warn: (text: string) => void): Reports {
   const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
     const path = paths[format]
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
@@ -69,11 +69,13 @@ export function openReports(paths: ReportPaths): Reports {
           saved.push(`Not saved: ${path}, because no latencies were measured`)
           continue
         }
+        const reportReplaced = watchReplacement(path, warn)
         try {
           replaceFile(path, text, MODE)
         } catch (error) {
           throw new CliError(`--${format}: cannot write ${quote(path)}: ${(error as Error).message}`, {result: json})
         }
+        reportReplaced()
         saved.push(`Saved ${title} ${path}`)
       }
       return saved

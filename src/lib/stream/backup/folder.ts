@@ -7,6 +7,7 @@ import {isObject} from '../../jetstream/api.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '../../jetstream/streams.ts'
 import {toJson} from '../../json.ts'
 import {parseDocument} from '../../json-file.ts'
+import {counted} from '../../output/human.ts'
 import {partialPath, removeAbandoned} from '../../partial-file.ts'
 import {renameFile} from '../../platform.ts'
 
@@ -83,16 +84,19 @@ export class PendingBackup {
     process.once('exit', this.onExit)
   }
 
-  async complete(description: Description): Promise<void> {
+  /** @param warn reports a backup that is replaced */
+  async complete(description: Description, warn: (text: string) => void): Promise<void> {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
+        const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
         renameFile(partialPath, archivePath(folder))
         renameFile(draft, join(folder, DESCRIPTION))
+        if (replaced) warn(`Replaced ${replaced} in ${folder}`)
       })
     } finally {
       rmSync(draft, {force: true})
@@ -114,6 +118,18 @@ export class PendingBackup {
   private end(): void {
     clearInterval(this.timer)
     process.removeListener('exit', this.onExit)
+  }
+}
+
+/** `the backup of ORDERS with 12 messages`; undefined if the folder has no file of a backup. */
+function describeBackup(folder: string): string | undefined {
+  const files = [DESCRIPTION, ARCHIVE].filter((name) => existsSync(join(folder, name)))
+  if (files.length === 0) return undefined
+  try {
+    const {config, state} = readDescription(folder)
+    return `the backup of ${config.name} with ${counted(state.messages, 'message')}`
+  } catch {
+    return files.join(' and ')
   }
 }
 

@@ -68,7 +68,7 @@ export async function saveStream(
     for (let attempt = 1; ; attempt++) {
       try {
         const {description, chunks, meter} = await takeSnapshot(api, stream, backup.partialPath, options, hooks)
-        await backup.complete(description)
+        await backup.complete(description, hooks.warn)
         const {archive, state} = description
         const elapsed = Math.round((performance.now() - started) * 1e6)
         return {stream, folder, messages: state.messages, ...archive, uncompressed: meter.unpacked, chunks, elapsed}

@@ -92,7 +92,7 @@ describe('files', () => {
     ]
     writeFileSync(join(folder, 'real.csv'), 'old')
     symlinkSync('real.csv', csv)
-    const reports = openReports({csv, hgrm, html})
+    const reports = openReports({csv, hgrm, html}, () => {})
     expect(readdirSync(folder).sort()).toEqual(['a.csv', 'real.csv'])
     expect(readFileSync(csv, 'utf8')).toBe('old')
     expect(await reports.write(results(), {})).toEqual([
@@ -108,7 +108,7 @@ describe('files', () => {
   test('are not written without latencies', async () => {
     const folder = temporaryFolder()
     const hgrm = join(folder, 'a.hgrm')
-    const sentences = await openReports({hgrm}).write(labelled([resultOf('sub')]), {})
+    const sentences = await openReports({hgrm}, () => {}).write(labelled([resultOf('sub')]), {})
     expect(sentences).toEqual([`Not saved: ${hgrm}, because no latencies were measured`])
     expect(readdirSync(folder)).toEqual([])
   })
@@ -119,22 +119,24 @@ describe('files', () => {
     writeFileSync(join(folder, 'file'), '')
     symlinkSync('file', join(folder, 'link'))
     const at = (name: string) => join(folder, name)
-    expect(() => openReports({csv: at('no/a.csv')})).toThrow(
+    expect(() => openReports({csv: at('no/a.csv')}, () => {})).toThrow(
       /^--csv: cannot write ".*\/no\/a.csv": folder ".*\/no" does not exist$/,
     )
-    expect(() => openReports({html: at('sub')})).toThrow(/^--html: cannot write .*: it is a folder$/)
-    expect(() => openReports({html: `${at('new')}/`})).toThrow(/^--html: cannot write .*: it is a folder$/)
-    expect(() => openReports({hgrm: at('file/a.hgrm')})).toThrow(
+    expect(() => openReports({html: at('sub')}, () => {})).toThrow(/^--html: cannot write .*: it is a folder$/)
+    expect(() => openReports({html: `${at('new')}/`}, () => {})).toThrow(/^--html: cannot write .*: it is a folder$/)
+    expect(() => openReports({hgrm: at('file/a.hgrm')}, () => {})).toThrow(
       /^--hgrm: cannot write .*: (folder .* does not exist|".*" is not a folder)/,
     )
-    expect(() => openReports({hgrm: at('a\0b')})).toThrow('the name is invalid')
-    expect(() => openReports({csv: at('link'), html: at('file')})).toThrow('--csv and --html write to the same file')
-    expect(() => openReports({csv: '/dev/null', html: '/dev/null'})).not.toThrow()
+    expect(() => openReports({hgrm: at('a\0b')}, () => {})).toThrow('the name is invalid')
+    expect(() => openReports({csv: at('link'), html: at('file')}, () => {})).toThrow(
+      '--csv and --html write to the same file',
+    )
+    expect(() => openReports({csv: '/dev/null', html: '/dev/null'}, () => {})).not.toThrow()
   })
 
   test('that cannot be written later cause an error with the result', async () => {
     const folder = temporaryFolder()
-    const reports = openReports({csv: join(folder, 'a.csv')})
+    const reports = openReports({csv: join(folder, 'a.csv')}, () => {})
     mkdirSync(join(folder, 'a.csv'))
     const whole = {figures: 1}
     await expect(reports.write(results(), whole)).rejects.toMatchObject({
