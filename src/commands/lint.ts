@@ -22,7 +22,10 @@ export default class Lint extends NatsCommand {
     'which has no streams, this command checks the servers.'
   static override examples = examples('', 'ORDERS --fail-on warning --skip replicas', '--check unused --idle 7d --json')
   static override contradictions = [{check: ['skip' as const]}]
-  static override exitCodes = {10: 'a problem of the severity of --fail-on'}
+  static override exitCodes = {
+    9: 'a stream or consumer could not be checked',
+    10: 'a problem of the severity of --fail-on',
+  }
   static override args = {stream: Args.string({description: 'Stream to check (default: all)'})}
   static override flags = {
     check: ruleNames({summary: 'Run only this check (repeatable)'}),
@@ -45,13 +48,14 @@ export default class Lint extends NatsCommand {
     const checks = check.filter((name) => !skip.includes(name))
 
     const options = {stream: args.stream, checks, idle, flags: sameConnection(flags)}
-    const {report, unchecked} = await lint(await this.jetstream(), () => this.servers(), options)
+    const {report, missing = [], unchecked} = await lint(await this.jetstream(), () => this.servers(), options)
 
     this.log(await renderReport(report))
-    for (const warning of shortList(unchecked)) this.warn(`WARNING: ${warning}`)
+    for (const warning of shortList([...missing, ...unchecked])) this.warn(`WARNING: ${warning}`)
     const {status} = report
     const shouldFail = status === 'critical' ? flags['fail-on'] !== 'never' : status === flags['fail-on']
-    if (!shouldFail) return report
-    throw new Exit(ExitCode.Different, report)
+    if (shouldFail) throw new Exit(ExitCode.Different, report)
+    if (missing.length > 0 && flags['fail-on'] !== 'never') throw new Exit(ExitCode.Partial, report)
+    return report
   }
 }

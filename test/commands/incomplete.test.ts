@@ -36,18 +36,25 @@ beforeAll(async () => {
 
 /** The exit code of each command, and the name that must be in its output. */
 const COMMANDS: {[line: string]: [code: number, name: string]} = {
-  'stream ls': [0, 'LOST'],
-  'stream report': [0, 'LOST'],
-  'stream find': [0, 'LOST'],
-  'kv ls': [0, 'GONE'],
+  'stream ls': [9, 'LOST'],
+  'stream report': [9, 'LOST'],
+  'stream find': [9, 'LOST'],
+  'kv ls': [9, 'GONE'],
+  'kv ls --json': [9, 'GONE'],
+  'stream find --json': [9, 'LOST'],
+  'stream report --json': [9, 'LOST'],
+  'stream cluster balance --empty --invert': [9, 'LOST'],
+  'consumer ls -A --json': [9, 'COPY > AWAY'],
+  'consumer cluster balance COPY --push': [9, 'AWAY'],
   lint: [10, 'LOST'],
+  'lint COPY --check orphans': [9, 'AWAY'],
   'server check jetstream': [2, 'LOST'],
   'account backup backup --force': [9, 'LOST'],
-  'consumer ls COPY': [0, 'AWAY'],
-  'consumer report COPY': [0, 'AWAY'],
-  'consumer find COPY': [0, 'AWAY'],
-  'consumer ls -A': [0, 'COPY > AWAY'],
-  'consumer report -A': [0, 'WARNING: LOST'],
+  'consumer ls COPY': [9, 'AWAY'],
+  'consumer report COPY': [9, 'AWAY'],
+  'consumer find COPY': [9, 'AWAY'],
+  'consumer ls -A': [9, 'COPY > AWAY'],
+  'consumer report -A': [9, 'LOST cannot be reached'],
   'stream rm LOS* COPY --force': [6, 'LOST'],
 }
 
@@ -60,6 +67,12 @@ test('commands name the streams and consumers that cannot be reached', async () 
     expect({line, stderr, code: actual}).toEqual({line, stderr, code})
     expect(stdout + stderr, line).toContain(name)
   }
+})
+
+test('commands succeed if nothing that they list is missing', async () => {
+  const lines = ['stream ls --json', 'kv ls --names', 'object ls', 'stream find --subject safe.x', 'consumer ls SAFE']
+  const results = await Promise.all(lines.map((line) => cluster.nats(line)))
+  for (const [i, result] of results.entries()) expect(result, lines[i]).toMatchObject({stderr: '', code: 0})
 })
 
 test('export keeps the file, and names missing streams and consumers', async () => {

@@ -5,7 +5,7 @@ import {CliError, NotFoundError} from '../../lib/errors.ts'
 import {Args, examples, Flags, force} from '../../lib/flags.ts'
 import {type Integer, plus} from '../../lib/integers.ts'
 import {unreachable} from '../../lib/jetstream/pages.ts'
-import {listStreams, type StreamInfo} from '../../lib/jetstream/streams.ts'
+import {listReachableStreams, type StreamInfo} from '../../lib/jetstream/streams.ts'
 import {bytes, number} from '../../lib/output/human.ts'
 import {fileKey} from '../../lib/platform.ts'
 import {asError, eachStream, type Failure, listFailures, type Problem} from '../../lib/stream/backup/each.ts'
@@ -35,7 +35,7 @@ export default class AccountBackup extends NatsCommand {
     const {target} = args
     const {check, consumers, 'critical-warnings': critical} = flags
     const api = await this.jetstream()
-    const listing = await listStreams(api)
+    const listing = await listReachableStreams(api)
     const {items} = listing
     const lost = unreachable(listing)
     const failed: Failure[] = lost.map(([stream, reason]) => ({stream, reason: `it ${reason}`}))

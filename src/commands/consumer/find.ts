@@ -1,8 +1,8 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {consumerFilter, findFlags} from '../../lib/consumer/find.ts'
 import {count, examples} from '../../lib/flags.ts'
-import {listConsumers} from '../../lib/jetstream/consumers.ts'
-import {unreachable} from '../../lib/jetstream/pages.ts'
+import {describeMissingConsumers, listReachableConsumers} from '../../lib/jetstream/consumers.ts'
+import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 
 export default class ConsumerFind extends NatsCommand {
@@ -26,11 +26,11 @@ export default class ConsumerFind extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
 
-    const listing = await listConsumers(api, stream)
+    const listing = await listReachableConsumers(api, stream)
     const names = listing.items.filter(matches).map(({name}) => name)
 
     for (const name of names) this.log(name)
-    for (const [name, reason] of unreachable(listing)) this.warn(`WARNING: ${stream} > ${name} ${reason}`)
+    checkComplete(describeMissingConsumers(stream, listing), names)
     return names
   }
 }

@@ -1,14 +1,8 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {
-  checkComplete,
-  findConsumers,
-  listFlags,
-  needsState,
-  refuseStream,
-  selectConsumers,
-} from '../../lib/consumer/list.ts'
+import {findConsumers, listFlags, needsState, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
 import {examples, Flags} from '../../lib/flags.ts'
+import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {all, noSelect, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {styled} from '../../lib/output/gate.ts'
 
@@ -44,11 +38,10 @@ export default class ConsumerLs extends NatsCommand {
     if (names) for (const {stream_name, name} of consumers) this.log(isAll ? `${stream_name} ${name}` : name)
     else if (consumers.length === 0) this.log(`No ${other}Consumers ${unhealthy ? 'with a problem' : 'defined'}`)
     else this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
-    for (const text of found.missing) this.warn(`WARNING: ${text}`)
     const result = isAll
       ? consumers.map(({stream_name, name, problems}) => ({stream_name, name, problems}))
       : consumers.map(({name}) => name)
-    checkComplete(found, result)
+    checkComplete(found.missing, result)
     return result
   }
 }

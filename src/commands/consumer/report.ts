@@ -1,10 +1,11 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {allInOrder} from '../../lib/concurrent.ts'
-import {checkComplete, findConsumers, listFlags, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
+import {findConsumers, listFlags, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
 import {renderConsumerReport} from '../../lib/consumer/table.ts'
 import {examples, Flags} from '../../lib/flags.ts'
 import {countLeaders, renderLeaders} from '../../lib/jetstream/balance.ts'
 import {consumerWarnings} from '../../lib/jetstream/consumer-health.ts'
+import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {styled} from '../../lib/output/gate.ts'
@@ -47,8 +48,7 @@ export default class ConsumerReport extends NatsCommand {
     if (flags.leaders && leaders.length > 0) this.log(styled`${renderLeaders(leaders, 'Consumers')}\n`)
     const warnings = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
     for (const warning of warnings) this.notice(`WARNING: ${warning}`)
-    for (const text of found.missing) this.warn(`WARNING: ${text}`)
-    checkComplete(found, consumers)
+    checkComplete(found.missing, consumers)
     return consumers
   }
 }

@@ -30,7 +30,7 @@ export default class KvLs extends NatsCommand<EntryRecord> {
   }
 
   private async buckets(flags: {names?: boolean}) {
-    return listBuckets(await this.jetstream(), KV, flags, {log: (text) => this.log(text), warn: this.warn})
+    return listBuckets(await this.jetstream(), KV, flags, (text) => this.log(text))
   }
 
   private async keys(

@@ -20,7 +20,7 @@ export default class ObjectLs extends NatsCommand {
   }
 
   private async buckets(flags: {names?: boolean}) {
-    return listBuckets(await this.jetstream(), OBJECT, flags, {log: (text) => this.log(text), warn: this.warn})
+    return listBuckets(await this.jetstream(), OBJECT, flags, (text) => this.log(text))
   }
 
   private async objects(bucket: string, {names}: {names?: boolean}) {

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {count, examples, Flags, ignoredAll} from '../../lib/flags.ts'
-import {unreachable} from '../../lib/jetstream/pages.ts'
+import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {styled} from '../../lib/output/gate.ts'
 import {findFlags, findStreams} from '../../lib/stream/find.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
@@ -23,14 +23,13 @@ export default class StreamFind extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(StreamFind)
-    const listing = await findStreams(await this.jetstream(), flags)
-    const names = listing.items.map(({config}) => config.name).sort()
+    const {items, missing} = await findStreams(await this.jetstream(), flags)
+    const names = items.map(({config}) => config.name).sort()
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 
-    if (flags.names) {
-      if (names.length > 0) this.log(names.join('\n'))
-    } else this.log(names.length > 0 ? styled`${renderStreams(title, listing.items)}\n` : 'No Streams found')
-    for (const [name, reason] of unreachable(listing)) this.warn(`WARNING: ${name} ${reason}`)
+    if (names.length > 0) this.log(flags.names ? names.join('\n') : styled`${renderStreams(title, items)}\n`)
+    else if (!flags.names && missing.length === 0) this.log('No Streams found')
+    checkComplete(missing, names)
     return names
   }
 }

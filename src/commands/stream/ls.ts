@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {examples, Flags, filterFlag} from '../../lib/flags.ts'
 import {isSystemStream} from '../../lib/jetstream/name.ts'
-import {unreachable} from '../../lib/jetstream/pages.ts'
+import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
 import {all} from '../../lib/jetstream/pick.ts'
-import {listStreams, streamNames} from '../../lib/jetstream/streams.ts'
+import {listReachableStreams, streamNames} from '../../lib/jetstream/streams.ts'
 import {styled} from '../../lib/output/gate.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
 
@@ -29,13 +29,15 @@ export default class StreamLs extends NatsCommand {
       if (names.length > 0) this.log(names.join('\n'))
       return names.filter(isShown)
     }
-    const listing = await listStreams(api, flags.subject)
+    const listing = await listReachableStreams(api, flags.subject)
     const shown = listing.items.filter(({config}) => isShown(config.name))
+    const missing = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 
     const none =
       listing.items.length > 0 ? 'No Streams defined, pass -a to include system streams' : 'No Streams defined'
-    this.log(shown.length > 0 ? styled`${renderStreams(title, shown)}\n` : none)
-    for (const [name, reason] of unreachable(listing)) this.warn(`WARNING: ${name} ${reason}`)
+    if (shown.length > 0) this.log(styled`${renderStreams(title, shown)}\n`)
+    else if (missing.length === 0) this.log(none)
+    checkComplete(missing)
   }
 }

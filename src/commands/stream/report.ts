@@ -1,12 +1,12 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {writeOwnFile} from '../../lib/files.ts'
+import {writeNamedFile} from '../../lib/files.ts'
 import {examples, Flags, filterFlag, text} from '../../lib/flags.ts'
 import {countLeaders, renderLeaders} from '../../lib/jetstream/balance.ts'
 import {warningsOfAll} from '../../lib/jetstream/consumer-health.ts'
 import {isSystemStream} from '../../lib/jetstream/name.ts'
-import {unreachable} from '../../lib/jetstream/pages.ts'
+import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
 import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
-import {listStreams} from '../../lib/jetstream/streams.ts'
+import {listReachableStreams} from '../../lib/jetstream/streams.ts'
 import {styled} from '../../lib/output/gate.ts'
 import {shortList} from '../../lib/output/human.ts'
 import {renderReplication, renderReport, replicationsOf, sortStreams, toDot} from '../../lib/stream/report.ts'
@@ -36,32 +36,32 @@ export default class StreamReport extends NatsCommand {
     const {flags} = await this.parse(StreamReport)
     this.notice('Obtaining Stream stats')
     const api = await this.jetstream()
-    const listing = await listStreams(api, flags.subject)
+    const listing = await listReachableStreams(api, flags.subject)
     const {items, missing, offline} = listing
     const order = (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
+    const isShown = (name: string) => flags.all || !isSystemStream(name)
+    const unreachable = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
     const streams = sortStreams(items, order).filter(
-      ({config, cluster}) =>
-        (flags.all || !isSystemStream(config.name)) && (flags.cluster ?? cluster?.name) === cluster?.name,
+      ({config, cluster}) => isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
     )
     const replication = replicationsOf(streams)
     const leaders = countLeaders(streams.map(({cluster}) => cluster))
-    if (flags.dot) writeOwnFile(flags.dot, toDot(replication))
+    if (flags.dot) writeNamedFile(flags.dot, toDot(replication), this.warn)
 
-    this.log(() => (streams.length > 0 ? styled`${renderReport(streams, flags.raw)}\n` : 'No Streams defined'))
+    if (streams.length > 0) this.log(() => styled`${renderReport(streams, flags.raw)}\n`)
+    else if (unreachable.length === 0) this.log('No Streams defined')
     if (replication.length > 0) this.log(() => styled`${renderReplication(replication, flags.raw)}\n`)
     if (flags.leaders && leaders.length > 0) this.log(styled`${renderLeaders(leaders, 'Streams')}\n`)
-    const warnings = [
-      ...streams.flatMap(streamWarnings),
-      ...unreachable(listing).map((words) => words.join(' ')),
-      ...(await warningsOfAll(api, streams)),
-    ]
+    const warnings = [...streams.flatMap(streamWarnings), ...(await warningsOfAll(api, streams))]
     for (const warning of shortList(warnings)) this.notice(`WARNING: ${warning}`)
-    return {
+    const report = {
       streams,
       replication,
       leaders: leaders.map(({led, ...leader}) => ({...leader, streams: led})),
       missing,
       offline,
     }
+    checkComplete(unreachable, report)
+    return report
   }
 }

@@ -8,7 +8,7 @@ import {greatest, growth, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
 import type {ClusterInfo} from '../jetstream/cluster-info.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
-import {type ConsumerInfo, consumerInfo, isPush, listConsumers} from '../jetstream/consumers.ts'
+import {type ConsumerInfo, consumerInfo, isPush, listReachableConsumers} from '../jetstream/consumers.ts'
 import {hasOnlyDeadLetters} from '../jetstream/dead-letters.ts'
 import {isSystemStream} from '../jetstream/name.ts'
 import {unreachable} from '../jetstream/pages.ts'
@@ -119,12 +119,19 @@ async function readStream(api: JetStreamApi, name: string): Promise<Known | unde
     const info = await ifFound(streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
     if (!info) return undefined
     const hasConsumers = info.state.consumer_count > 0
-    const consumers = hasConsumers ? ((await ifFound(listConsumers(api, name)))?.items ?? []) : []
-    return {name, info, consumers}
+    const consumers = hasConsumers ? await ifFound(readConsumers(api, name)) : []
+    return {name, info, consumers: consumers ?? []}
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return {name, consumers: [], problem: describeError(error).message}
   }
+}
+
+/** The consumers of a stream. Those that cannot be reached have only their names. */
+async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
+  const listing = await listReachableConsumers(api, stream)
+  const silent = unreachable(listing).map(([name]) => ({stream_name: stream, name, config: {}, created: ''}))
+  return [...listing.items, ...silent]
 }
 
 /** The number of messages that a consumer has not processed: not delivered yet, or not acknowledged yet. */
@@ -151,6 +158,8 @@ export const leaderOf = (cluster: ClusterInfo | null | undefined): string =>
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
 export function problemOf({info, consumers, problem}: Known): Problem | undefined {
   if (!info) return {severity: 'critical', text: problem ?? ''}
+  const silent = consumers.find(({created}) => !created)
+  if (silent) return {severity: 'critical', text: `${silent.name} cannot be reached`}
   const [worst] = worstFirst(findProblems(setupOf(info, consumers), URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
@@ -248,13 +257,10 @@ Press a to create one, or tab for the messages.`,
     },
     name: ({name}) => name,
     async read() {
-      const listing = await listConsumers(api, stream)
-      for (const consumer of listing.items)
+      const consumers = await readConsumers(api, stream)
+      for (const consumer of consumers.filter(({created}) => created))
         lags.set(consumer.name, [...(lags.get(consumer.name) ?? []), Number(lagOf(consumer))].slice(-PLOTTED))
-      const silent = unreachable(listing).map(
-        ([name]): ConsumerInfo => ({stream_name: stream, name, config: {}, created: ''}),
-      )
-      return [...listing.items, ...silent]
+      return consumers
     },
     item: (info) => {
       const {name, config, cluster} = info

@@ -1,14 +1,20 @@
-import {CliError, describeError, ExitCode, UsageError} from '../errors.ts'
+import {describeError, UsageError} from '../errors.ts'
 import {count, Flags, type Given} from '../flags.ts'
 import {plus} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
-import {type ConsumerInfo, listConsumers, listConsumersOf} from '../jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  describeMissingConsumers,
+  listConsumers,
+  listConsumersOf,
+  listReachableConsumers,
+} from '../jetstream/consumers.ts'
 import type {HealthProblem} from '../jetstream/health.ts'
 import {isSystemStream} from '../jetstream/name.ts'
-import {type Listing, unreachable} from '../jetstream/pages.ts'
-import {listStreams, type StreamInfo} from '../jetstream/streams.ts'
-import {isTime, serverClock, shortList} from '../output/human.ts'
+import {describeMissing} from '../jetstream/pages.ts'
+import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
+import {isTime, serverClock} from '../output/human.ts'
 import {rank, sortFlag} from '../rank.ts'
 
 const SORTS = {name: 'name', lag: 'lag', pending: 'pending', 'ack-pending': 'unacknowledged', idle: 'idle'} as const
@@ -43,8 +49,6 @@ type Found = {
   missing: string[]
   /** Empty unless all streams were requested. */
   streams: StreamInfo[]
-  /** Why the list ends early. */
-  failure?: Error
 }
 
 /**
@@ -58,10 +62,10 @@ export async function findConsumers(
   {all}: {all?: boolean},
 ): Promise<Found> {
   if (stream !== undefined) {
-    const listing = await listConsumers(api, stream)
-    return {consumers: listing.items, missing: missingIn(stream, listing), streams: []}
+    const listing = await listReachableConsumers(api, stream)
+    return {consumers: listing.items, missing: describeMissingConsumers(stream, listing), streams: []}
   }
-  const listing = await listStreams(api)
+  const listing = await listReachableStreams(api)
   const isShown = (name: string) => all || !isSystemStream(name)
   const streams = listing.items
     .filter(({config}) => isShown(config.name))
@@ -71,18 +75,15 @@ export async function findConsumers(
   if (denied[0] !== undefined && listings.length === 0) await listConsumers(api, denied[0])
   return {
     consumers: listings.flatMap(({items}) => items),
-    missing: shortList([
-      ...unreachable(listing).flatMap(([name, reason]) => (isShown(name) ? `${name} ${reason}` : [])),
-      ...listings.flatMap((inner) => missingIn(inner.stream, inner)),
+    missing: [
+      ...(failure ? [`cannot list all consumers: ${describeError(failure).message}`] : []),
+      ...describeMissing(listing, (name) => (isShown(name) ? name : undefined)),
+      ...listings.flatMap((inner) => describeMissingConsumers(inner.stream, inner)),
       ...denied.map((name) => `you are not permitted to list the consumers of ${name}`),
-    ]),
+    ],
     streams,
-    failure,
   }
 }
-
-const missingIn = (stream: string, listing: Listing<ConsumerInfo>): string[] =>
-  unreachable(listing).map(([name, reason]) => `${stream} > ${name} ${reason}`)
 
 type ListedConsumer = ConsumerInfo & {
   /** Only with --unhealthy. */
@@ -106,11 +107,4 @@ export function selectConsumers(consumers: ConsumerInfo[], options: ListOptions)
 function idleTime(info: ConsumerInfo): number {
   const last = info.delivered?.last_active
   return isTime(last) ? serverClock(info) - Date.parse(last) : Infinity
-}
-
-/** @throws CliError (9) with the incomplete result if a server did not respond */
-export function checkComplete({failure}: Found, result: unknown): void {
-  if (!failure) return
-  const {message, hint} = describeError(failure)
-  throw new CliError(`cannot list all consumers: ${message}`, {exitCode: ExitCode.Partial, hint, result})
 }

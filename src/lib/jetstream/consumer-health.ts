@@ -2,9 +2,8 @@ import {describeError} from '../errors.ts'
 import {largest} from '../integers.ts'
 import {counted, isTime, localTime, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ConsumerInfo, isPush, listConsumersOf} from './consumers.ts'
+import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOf} from './consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
-import {unreachable} from './pages.ts'
 import type {StreamInfo} from './streams.ts'
 
 /** Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is longer. */
@@ -31,7 +30,7 @@ export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): P
   const {listings, failure} = await listConsumersOf(api, streams)
   const warnings = listings.flatMap((listing) => [
     ...listing.items.flatMap(consumerWarnings),
-    ...unreachable(listing).map(([consumer, reason]) => `${listing.stream} > ${consumer} ${reason}`),
+    ...describeMissingConsumers(listing.stream, listing),
   ])
   return failure ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`] : warnings
 }

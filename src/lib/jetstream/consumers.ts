@@ -4,7 +4,7 @@ import type {Integer} from '../integers.ts'
 import {isNotFound, isObject, type JetStreamApi, type Json} from './api.ts'
 import type {ClusterInfo, Group} from './cluster-info.ts'
 import {checkName} from './name.ts'
-import type {Listing} from './pages.ts'
+import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
 import {checkExists, type StreamInfo} from './streams.ts'
 
@@ -48,8 +48,23 @@ export const consumerGroup = (api: JetStreamApi, stream: string, name: string): 
   cluster: async (timeout) => (await consumerInfo(api, stream, name, timeout)).cluster,
 })
 
-/** All consumers of a stream, sorted by name. @throws ApiError (3) if the stream does not exist */
+/**
+ * All consumers of a stream, sorted by name.
+ *
+ * @throws ApiError (3) if the stream does not exist; CliError (9) if a consumer cannot be reached
+ */
 export async function listConsumers(api: JetStreamApi, stream: string): Promise<Listing<ConsumerInfo>> {
+  const listing = await listReachableConsumers(api, stream)
+  checkComplete(describeMissingConsumers(stream, listing))
+  return listing
+}
+
+/** `ORDERS > DISPATCH cannot be reached: …` */
+export const describeMissingConsumers = (stream: string, listing: Listing<ConsumerInfo>): string[] =>
+  describeMissing(listing, (name) => `${stream} > ${name}`)
+
+/** Like `listConsumers`, for callers that report the consumers that cannot be reached themselves. */
+export async function listReachableConsumers(api: JetStreamApi, stream: string): Promise<Listing<ConsumerInfo>> {
   const listing = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
@@ -77,7 +92,7 @@ export async function listConsumersOf(api: JetStreamApi, streams: StreamInfo[]) 
   const found = await mapConcurrently(used, CONCURRENCY, async ({config: {name: stream}}) => {
     if (failure) return undefined
     try {
-      return {stream, ...(await listConsumers(api, stream))}
+      return {stream, ...(await listReachableConsumers(api, stream))}
     } catch (error) {
       if (isDenied(error)) denied.push(stream)
       else if (!isNotFound(error)) failure ??= error as Error

@@ -1,8 +1,9 @@
 import {forEachConcurrently} from '../concurrent.ts'
-import {CliError} from '../errors.ts'
+import {CliError, ExitCode} from '../errors.ts'
 import {toJson} from '../json.ts'
+import {shortList} from '../output/human.ts'
 
-/** A complete listing of streams or consumers. */
+/** All pages of a listing of streams or consumers. */
 export type Listing<T> = {
   items: T[]
   /** Names of items whose leader did not respond. */
@@ -18,6 +19,34 @@ export function unreachable({missing, offline}: Listing<unknown>): [name: string
     ...unknown.map((name): [string, string] => [name, 'cannot be reached: it has no leader, or is too slow']),
     ...Object.entries(offline).map(([name, reason]): [string, string] => [name, `is offline: ${reason}`]),
   ]
+}
+
+/**
+ * Describes what a listing lacks: `ORDERS cannot be reached: …`.
+ *
+ * @param label the name to show; undefined for an item that was not asked for
+ */
+export function describeMissing(
+  listing: Listing<unknown>,
+  label: (name: string) => string | undefined = (name) => name,
+): string[] {
+  return unreachable(listing).flatMap(([name, reason]) => {
+    const shown = label(name)
+    return shown === undefined ? [] : `${shown} ${reason}`
+  })
+}
+
+/**
+ * Fails if a listing lacks something, so that nobody takes a part for the whole. Call it after printing that part.
+ *
+ * @param missing see `describeMissing`
+ * @param result the part, for --json
+ * @throws CliError (9)
+ */
+export function checkComplete(missing: string[], result?: unknown): void {
+  if (missing.length === 0) return
+  const lines = shortList(missing).map((text) => `\n  ${text}`)
+  throw new CliError(`the list is incomplete:${lines.join('')}`, {exitCode: ExitCode.Partial, result})
 }
 
 type Page = {[field: string]: unknown}

@@ -3,7 +3,7 @@ import {type Integer, integerOf} from '../integers.ts'
 import {explainFailure, ifPermitted, isObject, type JetStreamApi, type Json} from './api.ts'
 import type {ClusterInfo, Group} from './cluster-info.ts'
 import {checkName} from './name.ts'
-import {collectPages, type Listing} from './pages.ts'
+import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
 
 export type Transform = {src?: string; dest?: string}
@@ -160,7 +160,15 @@ export async function streamNames(api: JetStreamApi, subject?: string): Promise<
   return items.sort()
 }
 
+/** All streams, or those that store a subject. @throws CliError (9) if one cannot be reached */
 export async function listStreams(api: JetStreamApi, subject?: string): Promise<Listing<StreamInfo>> {
+  const listing = await listReachableStreams(api, subject)
+  checkComplete(describeMissing(listing))
+  return listing
+}
+
+/** Like `listStreams`, for callers that report the streams that cannot be reached themselves. */
+export async function listReachableStreams(api: JetStreamApi, subject?: string): Promise<Listing<StreamInfo>> {
   const listing = await explainFailure('could not list streams', api.list<Json>('STREAM.LIST', 'streams', {subject}))
   return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
 }

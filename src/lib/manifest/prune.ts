@@ -1,9 +1,9 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, UsageError} from '../errors.ts'
 import {isObject, type JetStreamApi, type Json} from '../jetstream/api.ts'
-import {listConsumers} from '../jetstream/consumers.ts'
+import {listReachableConsumers} from '../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../jetstream/pages.ts'
-import {listStreams, type StreamInfo} from '../jetstream/streams.ts'
+import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {list} from '../yaml.ts'
 import type {Change} from './change.ts'
 import {SET} from './configure.ts'
@@ -29,7 +29,7 @@ export async function findObsolete(
   changes: Change[],
 ): Promise<Change[]> {
   const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
-  const streams = complete(await listStreams(api), 'streams').filter(({config}) => !isTemporary(config))
+  const streams = complete(await listReachableStreams(api), 'streams').filter(({config}) => !isTemporary(config))
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length
   const remove = async (asset: {stream: string; consumer?: string}, before: Json, info: StreamInfo, own = {}) => {
@@ -41,7 +41,7 @@ export async function findObsolete(
     const {name: stream} = info.config
     const isObsolete = isOwn(info.config) && !wanted.get(stream)?.config
     if (isOwn(info.config) && !isObsolete) kept++
-    const listing = info.state.consumer_count > 0 ? await listConsumers(api, stream) : undefined
+    const listing = info.state.consumer_count > 0 ? await listReachableConsumers(api, stream) : undefined
     const consumers = listing ? complete(listing, `consumers of ${stream}`) : []
     if (isObsolete) {
       // Its consumers are deleted with it.

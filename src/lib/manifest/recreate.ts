@@ -4,7 +4,7 @@ import {CliError, describeError, ExitCode} from '../errors.ts'
 import {greatest, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {withoutServerMetadata} from '../jetstream/config/metadata.ts'
-import {type ConsumerConfig, listConsumers} from '../jetstream/consumers.ts'
+import {type ConsumerConfig, listReachableConsumers} from '../jetstream/consumers.ts'
 import {createStream, updateStream} from '../jetstream/make-stream.ts'
 import {unreachable} from '../jetstream/pages.ts'
 import {jetstreamVersion} from '../jetstream/requirements.ts'
@@ -74,7 +74,7 @@ const isAtLeast = (version: string, least: string) => compare(parseSemVer(versio
 
 /** @throws CliError if not all consumers are known, or (8) if one was changed since the changes were planned */
 async function consumersOf(api: JetStreamApi, stream: string, changes: Change[]): Promise<Pair[]> {
-  const listing = await listConsumers(api, stream)
+  const listing = await listReachableConsumers(api, stream)
   const [missing] = unreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
   const changed = changes.find(({consumer, before}) => {

@@ -2,9 +2,10 @@ import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../errors.ts'
 import type {JetStreamApi, Json} from '../jetstream/api.ts'
 import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
-import {type ConsumerInfo, listConsumers} from '../jetstream/consumers.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../jetstream/consumers.ts'
+import {listAtLeast} from '../jetstream/named-streams.ts'
 import {unreachable} from '../jetstream/pages.ts'
-import {listStreams, type StreamConfig} from '../jetstream/streams.ts'
+import type {StreamConfig} from '../jetstream/streams.ts'
 import {isTemporary} from './rehearse.ts'
 
 const REQUESTS = 64
@@ -23,7 +24,7 @@ export type Stored = {config: StreamConfig; consumers: {name: string; config: Js
  * @throws NotFoundError (3) for a missing name; CliError (9) that names the streams and consumers without an answer
  */
 export async function readStored(api: JetStreamApi, names: string[]): Promise<{found: Stored[]; all: string[]}> {
-  const listing = await listStreams(api)
+  const listing = await listAtLeast(api, names)
   const forms = (stream: string) => {
     const buckets = [KV, OBJECT].flatMap((kind) => bucketOf(kind, stream) ?? [])
     return [stream, ...buckets]
@@ -45,7 +46,7 @@ export async function readStored(api: JetStreamApi, names: string[]): Promise<{f
   await forEachConcurrently(found, REQUESTS, async (stored) => {
     const {name: stream} = stored.config
     if (stored.count === 0) return
-    const inner = await listConsumers(api, stream)
+    const inner = await listReachableConsumers(api, stream)
     for (const [name, reason] of unreachable(inner)) lost.push([`${stream} > ${name}`, reason])
     stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
   })

@@ -2,8 +2,9 @@ import {compileFilter} from '../expression/evaluate.ts'
 import {count, duration, Flags, type Given, readPattern, text} from '../flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {peersOf} from '../jetstream/cluster-info.ts'
+import {describeMissing} from '../jetstream/pages.ts'
 import {Criteria} from '../jetstream/pick.ts'
-import {listStreams, type StreamInfo, streamNames} from '../jetstream/streams.ts'
+import {listReachableStreams, type StreamInfo, streamNames} from '../jetstream/streams.ts'
 import {isTime} from '../output/human.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
@@ -31,15 +32,20 @@ export const findFlags = {
 
 export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
 
-/** Lists the streams that match all filters. @throws UsageError for an invalid pattern or expression */
-export async function findStreams(api: JetStreamApi, options: FindOptions, now = Date.now()) {
-  const criteria = criteriaOf(options, now)
-  if (options.subject !== undefined) {
-    const names = new Set(await streamNames(api, options.subject))
-    criteria.add(true, ({config}) => names.has(config.name))
-  }
-  const listing = await listStreams(api)
-  return {...listing, items: listing.items.filter(criteria.hold)}
+/**
+ * Lists the streams that match all filters, and describes those that cannot be checked (`missing`).
+ *
+ * @throws UsageError for an invalid pattern or expression
+ */
+export async function findStreams(api: JetStreamApi, options: FindOptions, isWanted = (_name: string) => true) {
+  const criteria = criteriaOf(options, Date.now())
+  const storing = options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
+  criteria.add(storing, ({config}) => storing?.has(config.name) === true)
+  const listing = await listReachableStreams(api)
+  // Of the filters, only the subject can be checked for a stream that cannot be reached.
+  const mayMatch = (name: string) => !storing || storing.has(name) !== Boolean(options.invert)
+  const missing = describeMissing(listing, (name) => (mayMatch(name) && isWanted(name) ? name : undefined))
+  return {items: listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info)), missing}
 }
 
 function criteriaOf(options: FindOptions, now: number): Criteria<StreamInfo> {

@@ -21,6 +21,7 @@ const users: Record<string, Permissions> = {
   nocreate: denied('$JS.API.CONSUMER.CREATE.>'),
   noread: denied('$JS.API.CONSUMER.CREATE.>', '$JS.API.STREAM.MSG.GET.>', '$JS.API.DIRECT.GET.>'),
   nonames: denied('$JS.API.STREAM.NAMES'),
+  nolist: denied('$JS.API.STREAM.NAMES', '$JS.API.STREAM.LIST', '$JS.API.STREAM.INFO.KV_S'),
   nodelete: denied('$JS.API.STREAM.DELETE.>'),
   noflow: denied('$JS.FC.>'),
   nodirect: denied('$JS.API.DIRECT.GET.>'),
@@ -81,6 +82,18 @@ test.each([
   const {stdout, stderr, code} = await as(user, line)
   expect(stderr).toContain(`not permitted to publish to "${subject.replace('>', '')}`)
   expect({stdout, code}).toEqual({stdout: '', code: 4})
+})
+
+test('commands for one stream need no permission to list all', async () => {
+  const config = {name: 'LIMITED', durable_name: 'LIMITED', ack_policy: 'explicit', max_deliver: 3}
+  await admin.api('CONSUMER.CREATE.S.LIMITED', {stream_name: 'S', config})
+  for (const line of ['export S', 'lint S', 'stream info S', 'consumer report S']) {
+    const {stdout, code} = await as('nolist', line)
+    expect({isEmpty: stdout === '', code}, line).toEqual({isEmpty: false, code: 0})
+  }
+  expect((await as('nolist', 'export S')).stdout).toBe((await as('admin', 'export S')).stdout)
+  expect(await as('nolist', 'export NOSUCH')).toMatchObject({code: 3})
+  expect(await as('nolist', 'export')).toMatchObject({code: 4})
 })
 
 describe.each(['consumer next S C --count 3 --raw', 'sub --stream S --durable C --count 3 --raw'])('%s', (line) => {

@@ -2,8 +2,8 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {consumerFilter, findFlags} from '../../../lib/consumer/find.ts'
 import {examples} from '../../../lib/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
-import {consumerGroup, listConsumers} from '../../../lib/jetstream/consumers.ts'
-import {unreachable} from '../../../lib/jetstream/pages.ts'
+import {consumerGroup, describeMissingConsumers, listReachableConsumers} from '../../../lib/jetstream/consumers.ts'
+import {checkComplete} from '../../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
@@ -19,10 +19,10 @@ export default class ConsumerClusterBalance extends NatsCommand {
     const matches = consumerFilter(flags)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
-    const listing = await listConsumers(api, stream)
+    const listing = await listReachableConsumers(api, stream)
     const consumers = listing.items.filter(matches)
-    for (const [name, reason] of unreachable(listing)) this.warn(`WARNING: ${stream} > ${name} ${reason}`)
-    if (consumers.length === 0) this.notice(`No consumers on ${stream}`)
+    const missing = describeMissingConsumers(stream, listing)
+    if (consumers.length + missing.length === 0) this.notice(`No consumers on ${stream}`)
 
     const result = await balance(api, consumers, 'consumer', (name) => consumerGroup(api, stream, name), {
       notice: this.notice,
@@ -30,6 +30,7 @@ export default class ConsumerClusterBalance extends NatsCommand {
     })
 
     this.log(`Balanced ${result.balanced.length} consumers on ${stream}`)
+    checkComplete(missing, result)
     checkAllMoved(result, 'consumer')
     return result
   }

@@ -2,7 +2,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
 import {isSystemStream} from '../../../lib/jetstream/name.ts'
-import {unreachable} from '../../../lib/jetstream/pages.ts'
+import {checkComplete} from '../../../lib/jetstream/pages.ts'
 import {streamGroup} from '../../../lib/jetstream/streams.ts'
 import {findFlags, findStreams} from '../../../lib/stream/find.ts'
 
@@ -23,11 +23,8 @@ export default class StreamClusterBalance extends NatsCommand {
   async run() {
     const {flags} = await this.parse(StreamClusterBalance)
     const api = await this.jetstream()
-    const listing = await findStreams(api, flags)
-    const streams = listing.items
-      .map(({config, cluster}) => ({name: config.name, cluster}))
-      .filter(({name}) => flags.all || !isSystemStream(name))
-    for (const [name, reason] of unreachable(listing)) this.warn(`WARNING: ${name} ${reason}`)
+    const {items, missing} = await findStreams(api, flags, (name) => flags.all || !isSystemStream(name))
+    const streams = items.map(({config, cluster}) => ({name: config.name, cluster}))
 
     const result = await balance(api, streams, 'stream', (name) => streamGroup(api, name), {
       notice: this.notice,
@@ -35,6 +32,7 @@ export default class StreamClusterBalance extends NatsCommand {
     })
 
     this.log(`Balanced ${result.balanced.length} streams.`)
+    checkComplete(missing, result)
     checkAllMoved(result, 'stream')
     return result
   }

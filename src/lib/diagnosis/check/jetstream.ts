@@ -3,7 +3,7 @@ import {type Integer, integerOf} from '../../integers.ts'
 import {peersOf} from '../../jetstream/cluster-info.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {type AccountInfo, accountInfo, tiersOf, type Usage} from '../../jetstream/requirements.ts'
-import {listStreams, type StreamInfo} from '../../jetstream/streams.ts'
+import {listReachableStreams, listStreams, type StreamInfo} from '../../jetstream/streams.ts'
 import {bytes, counted, number} from '../../output/human.ts'
 import type {Limits, Verdict} from '../status.ts'
 import {alertFlags, compare, demand, followerOf, isOver, limitsOf, merged, percentLimit, shortList} from '../status.ts'
@@ -44,7 +44,9 @@ export const jetstream = defineCheck({
       const api = await target.jetstream()
       const info = await accountInfo(api)
       const needsStreams = options.replicas || limits.consumers.warn || limits.consumers.critical
-      const listing = needsStreams ? await listStreams(api) : undefined
+      // The check of replicas reports streams that cannot be reached.
+      const list = options.replicas ? listReachableStreams : listStreams
+      const listing = needsStreams ? await list(api) : undefined
       return merged([
         checkUsage(info, listing?.items, limits),
         ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),

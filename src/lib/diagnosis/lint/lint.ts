@@ -1,6 +1,7 @@
 import {accountWarnings} from '../../account/info.ts'
 import {shellWord} from '../../connection/context/context.ts'
 import {shownLocation} from '../../connection/location.ts'
+import {CliError} from '../../errors.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
 import {deadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../jetstream/dead-letters.ts'
@@ -39,7 +40,8 @@ export type Report = {
   consumers: number
   servers: number
 }
-type Result = {report: Report; unchecked: string[]}
+/** `missing` are streams and consumers that could not be listed, `unchecked` other reasons for incomplete checks. */
+type Result = {report: Report; missing?: string[]; unchecked: string[]}
 
 type Options = {
   stream?: string
@@ -72,28 +74,41 @@ async function lintStreams(api: JetStreamApi, options: Options & {checks: Accoun
   const rules = checks.filter((check): check is StreamRule => check in RULES)
   const findings: Report['findings'] = []
   const reports: string[] = []
-  const {silent, unchecked, ...seen} = await inspectStreams(api, stream, checks.includes('orphans'), (setup) => {
-    reports.push(...limitReports(setup.stream.config.name, setup.consumers))
-    for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
-      const {name} = setup.stream.config
-      findings.push(findingOf(check, {object: consumer ? `${name} > ${consumer}` : name, ...problem}, options))
-    }
-  })
+  const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
+    api,
+    stream,
+    checks.includes('orphans'),
+    (setup) => {
+      reports.push(...limitReports(setup.stream.config.name, setup.consumers))
+      for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
+        const {name} = setup.stream.config
+        findings.push(findingOf(check, {object: consumer ? `${name} > ${consumer}` : name, ...problem}, options))
+      }
+    },
+  )
   if (checks.includes('leader')) for (const problem of silent) findings.push(findingOf('leader', problem, options))
   if (checks.includes('account'))
     for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {}))
       findings.push(findingOf('account', {object: 'the account', evidence}, options))
   if (checks.includes('no-dead-letters') && reports.length > 0) {
-    const stores = await deadLetterStreams(api)
-    const evidence = unrecorded(
-      reports,
-      stores.map(({config}) => config),
-    )
+    const evidence = await findUnrecorded(api, reports, unchecked)
     const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
     if (evidence) findings.push(findingOf('no-dead-letters', {...problem, evidence}, options))
   }
   const texts = silent.map(({object, evidence}) => `${object} ${evidence}`)
-  return {report: reportOf(findings, checks, {...seen, servers: 0}), unchecked: [...texts, ...unchecked]}
+  return {report: reportOf(findings, checks, {...seen, servers: 0}), missing: [...texts, ...unlisted], unchecked}
+}
+
+/** Describes the reports that no stream stores. A user who checks one stream may not be permitted to list the others. */
+async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
+  try {
+    const configs = (await deadLetterStreams(api)).map(({config}) => config)
+    return unrecorded(reports, configs)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)
+    return undefined
+  }
 }
 
 async function lintServers(servers: Servers, options: Options): Promise<Result> {

@@ -2,9 +2,9 @@ import {forEachConcurrently} from '../../concurrent.ts'
 import {CliError} from '../../errors.ts'
 import {domainIn, JetStreamApi} from '../../jetstream/api.ts'
 import {bucketOf, OBJECT} from '../../jetstream/bucket/kind.ts'
-import {type ConsumerInfo, listConsumers} from '../../jetstream/consumers.ts'
+import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
-import {listStreams, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
+import {listReachableStreams, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {serverClock} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
@@ -19,6 +19,8 @@ type Seen = {
   consumers: number
   /** Streams and consumers without information, such as those without a leader. */
   silent: {object: string; evidence: string}[]
+  /** Why the consumers of some streams could not be listed. */
+  unlisted: string[]
   /** Other reasons for incomplete checks. */
   unchecked: string[]
 }
@@ -38,9 +40,11 @@ export async function inspectStreams(
   look: (setup: Setup) => void,
 ): Promise<Seen> {
   const listing: Listing<StreamInfo> =
-    name === undefined ? await listStreams(api) : {items: [await streamInfo(api, name)], missing: [], offline: {}}
+    name === undefined
+      ? await listReachableStreams(api)
+      : {items: [await streamInfo(api, name)], missing: [], offline: {}}
   const streams = listing.items.filter(({config}) => !config.name.startsWith('$'))
-  const seen: Seen = {streams: streams.length, consumers: 0, silent: silentIn(listing), unchecked: []}
+  const seen: Seen = {streams: streams.length, consumers: 0, silent: silentIn(listing), unlisted: [], unchecked: []}
   const domain = domainOf(api)
   await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
     const consumers = info.state.consumer_count > 0 ? await consumersOf(api, info.config.name, seen) : []
@@ -54,12 +58,12 @@ export async function inspectStreams(
 
 async function consumersOf(api: JetStreamApi, stream: string, seen: Seen): Promise<ConsumerInfo[]> {
   try {
-    const listing = await listConsumers(api, stream)
+    const listing = await listReachableConsumers(api, stream)
     seen.silent.push(...silentIn(listing, `${stream} > `))
     return listing.items.filter(({config}) => !config.sourcing)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    seen.unchecked.push(`cannot list the consumers of ${stream}: ${error.message}`)
+    seen.unlisted.push(`cannot list the consumers of ${stream}: ${error.message}`)
     return []
   }
 }

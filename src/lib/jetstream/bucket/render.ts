@@ -5,8 +5,8 @@ import type {Row, Section} from '../../output/record.ts'
 import {renderTable} from '../../output/table.ts'
 import type {JetStreamApi} from '../api.ts'
 import {clusterRows} from '../cluster-info.ts'
-import {unreachable} from '../pages.ts'
-import {listStreams, type StreamInfo} from '../streams.ts'
+import {checkComplete, describeMissing} from '../pages.ts'
+import {listReachableStreams, type StreamInfo} from '../streams.ts'
 import {type BucketKind, bucketNames, bucketOf, KV} from './kind.ts'
 
 /** `Information for Key-Value Store Bucket CFG created 2026-11-21 21:13:00` */
@@ -23,34 +23,34 @@ export function clusterSection(info: StreamInfo): Section {
 }
 
 /**
- * Lists all buckets of a kind by name, or only their names. Warns about buckets without a leader.
+ * Lists all buckets of a kind by name, or only their names.
  *
  * @returns the buckets or names for `--json`; buckets are sorted by size
+ * @throws CliError (9) if a bucket cannot be reached
  */
 export async function listBuckets(
   api: JetStreamApi,
   kind: BucketKind,
   {names}: {names?: boolean},
-  {log, warn}: {log: (text: Text) => void; warn: (text: string) => void},
+  log: (text: Text) => void,
 ): Promise<string[] | (StreamInfo & {bucket: string})[]> {
   if (names) {
     const found = (await bucketNames(api, kind)).sort()
     if (found.length > 0) log(found.join('\n'))
     return found
   }
-  const listing = await listStreams(api)
+  const listing = await listReachableStreams(api)
   const buckets = listing.items
     .flatMap((info) => {
       const bucket = bucketOf(kind, info.config.name)
       return bucket === undefined ? [] : [{bucket, ...info}]
     })
     .sort((a, b) => compareIntegers(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
+  const missing = describeMissing(listing, (stream) => bucketOf(kind, stream))
 
-  log(buckets.length > 0 ? styled`${renderBuckets(kind, buckets)}\n` : `No ${kind.label} buckets found`)
-  for (const [stream, reason] of unreachable(listing)) {
-    const bucket = bucketOf(kind, stream)
-    if (bucket !== undefined) warn(`WARNING: ${bucket} ${reason}`)
-  }
+  if (buckets.length > 0) log(styled`${renderBuckets(kind, buckets)}\n`)
+  else if (missing.length === 0) log(`No ${kind.label} buckets found`)
+  checkComplete(missing, buckets)
   return buckets
 }
 

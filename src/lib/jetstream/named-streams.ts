@@ -1,0 +1,41 @@
+import {mapConcurrently} from '../concurrent.ts'
+import {isDenied} from '../errors.ts'
+import {ifFound, type JetStreamApi} from './api.ts'
+import {KV, OBJECT} from './bucket/kind.ts'
+import type {Listing} from './pages.ts'
+import {listReachableStreams, type StreamInfo, streamInfo} from './streams.ts'
+
+const CONCURRENCY = 16
+
+/**
+ * Like `listReachableStreams`. For a user who may not list all streams, it has only the streams and buckets with these
+ * names.
+ */
+export async function listAtLeast(api: JetStreamApi, names: string[]): Promise<Listing<StreamInfo>> {
+  try {
+    return await listReachableStreams(api)
+  } catch (error) {
+    if (!isDenied(error) || names.length === 0) throw error
+  }
+
+  const found = await mapConcurrently(names, CONCURRENCY, (name) => findNamed(api, name))
+  const byName = new Map(found.flat().map((info) => [info.config.name, info]))
+  return {items: [...byName.values()], missing: [], offline: {}}
+}
+
+/** The stream and the buckets with a name. @throws CliError (4) if there is none that the user may see */
+async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]> {
+  const found: StreamInfo[] = []
+  let denial: unknown
+  for (const stream of [name, KV.prefix + name, OBJECT.prefix + name]) {
+    try {
+      const info = await ifFound(streamInfo(api, stream))
+      if (info) found.push(info)
+    } catch (error) {
+      if (!isDenied(error)) throw error
+      denial ??= error
+    }
+  }
+  if (found.length === 0 && denial) throw denial
+  return found
+}
