@@ -21,10 +21,11 @@ const [out, archive, backup, lines] = ['out', 'archive', 'backup', 'lines'].map(
 const {url, nc, api, close} = await startServer()
 const bare = (mode, ...rest) => [CLIENT, mode, url, ...rest.map(String)]
 
-async function fill(stream, count, body) {
+async function fill(stream, count, body, retention = 'limits') {
   const subject = `${stream.toLowerCase()}.x`
-  const config = {name: stream, subjects: [subject], storage: 'file', max_consumers: 2 * CONSUMERS}
+  const config = {name: stream, subjects: [subject], storage: 'file', retention, max_consumers: 2 * CONSUMERS}
   await api(`STREAM.CREATE.${stream}`, config)
+  if (retention === 'interest') await api(`CONSUMER.CREATE.${stream}.C`, consumer(stream, 'C'))
   const every = Math.max(1, Math.floor(4_000_000 / body().length))
   for (let i = 1; i <= count; i++) {
     if (i % every === 0 || i === count) await nc.request(subject, body(), {timeout: 60_000})
@@ -32,9 +33,9 @@ async function fill(stream, count, body) {
   }
 }
 
-async function cat(args, file) {
-  const result = await timed(MESSAGES, args, {output: file})
-  check(args, await countLines(out), MESSAGES)
+async function cat(args, file, count = MESSAGES) {
+  const result = await timed(count, args, {output: file})
+  check(args, await countLines(out), count)
   return result
 }
 
@@ -87,6 +88,12 @@ await compare([
     prepare: () => fill('SMALL', MESSAGES, () => BODY),
     nats: () => cat([BIN, 'stream', 'cat', 'SMALL', '--raw'], out),
     bare: () => cat(bare('cat', 'SMALL', out)),
+  },
+  {
+    name: `stream cat --raw, ${NEXT} messages of an interest stream, with gets; the loop uses a consumer`,
+    prepare: () => fill('INTEREST', NEXT, () => BODY, 'interest'),
+    nats: () => cat([BIN, 'stream', 'cat', 'INTEREST', '--raw'], out, NEXT),
+    bare: () => cat(bare('cat', 'INTEREST', out), undefined, NEXT),
   },
   {
     name: `stream backup, ${BYTES} random bytes (goal: 200 MB/s, under 200 MB)`,
