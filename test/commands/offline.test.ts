@@ -39,7 +39,7 @@ const run = (line: string) => nats(`${line} --js-api-prefix api`)
 
 test('consumer ls --unhealthy names each consumer that is offline', async () => {
   const {stdout, stderr, code} = await run('consumer ls S --unhealthy --names')
-  expect({stdout, code}).toEqual({stdout: 'K1\nK2\n', code: 0})
+  expect({stdout, code}).toEqual({stdout: 'K1\nK2\n', code: 9})
   expect(stderr).toContain('S > K1 cannot be reached')
 })
 

@@ -142,11 +142,11 @@ test('--no-details omits operators and accounts with JWTs', async () => {
   const creds = await secretFile('sys.creds', auth.systemUser().creds)
   const path = join(folder, 'operator.zip')
   const gather = (...flags: string[]) =>
-    server.nats.json(['audit', 'gather', '--no-server-profiles', '--creds', creds, '--output', path, ...flags])
+    server.nats(['audit', 'gather', '--no-server-profiles', '--creds', creds, '--output', path, ...flags])
   const keysAndJwts = /\b[AOU][A-Z2-7]{55}\b|\beyJ/
-  await gather('--no-details')
+  expect(await gather('--no-details')).toMatchObject({code: 0})
   for (const [name, text] of await contents(path)) expect(`${name} ${text}`).not.toMatch(keysAndJwts)
-  await gather()
+  expect(await gather()).toMatchObject({stderr: expect.stringContaining(`Replaced the existing file ${path}`), code: 0})
   expect([...(await contents(path)).values()].join()).toMatch(keysAndJwts)
 })
 

@@ -25,8 +25,8 @@ for (const stream of ['S', 'OPEN'])
 test('consumer ls -A names the streams whose consumers are not shown', async () => {
   expect(await nats('consumer ls -A --names --user some --password p')).toMatchObject({
     stdout: 'OPEN C\n',
-    stderr: expect.stringContaining('WARNING: you are not permitted to list the consumers of S'),
-    code: 0,
+    stderr: expect.stringContaining('you are not permitted to list the consumers of S'),
+    code: 9,
   })
   await nats.fails('consumer ls -A --user none --password p', 4, 'not permitted to publish to "$JS.API.CONSUMER.LIST.')
 })

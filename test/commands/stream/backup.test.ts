@@ -119,7 +119,9 @@ describe('stream backup and restore', () => {
   test('backup can check the messages first, omit consumers and replace an existing backup', async () => {
     const folder = await copy()
     const {stderr, code} = await nats(['stream', 'snapshot', 'S', folder, '--check', '--no-consumers', '--no-progress'])
-    expect(stderr).toMatch(/^\d\d:\d\d:\d\d The server checks all messages first; this can take a long time\n$/)
+    expect(stderr).toMatch(
+      /^\d\d:\d\d:\d\d The server checks all messages first; this can take a long time\n\S+ Replaced the backup of S /,
+    )
     expect(code).toBe(0)
     const {other, restore} = await startEmptyServer()
     expect((await restore(folder)).code).toBe(0)
