@@ -1,11 +1,11 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, UsageError} from '../errors.ts'
 import {isObject, type JetStreamApi, type Json} from '../jetstream/api.ts'
-import {listConsumers} from '../jetstream/consumers.ts'
+import {listReachableConsumers} from '../jetstream/consumers.ts'
 import {estimateLoss} from '../jetstream/loss/estimate.ts'
 import type {ConsumerOperation, StreamOperation} from '../jetstream/loss/operation.ts'
 import {type Listing, unreachable} from '../jetstream/pages.ts'
-import {listStreams, type StreamInfo} from '../jetstream/streams.ts'
+import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {list} from '../yaml.ts'
 import type {Change} from './change.ts'
 import {SET} from './configure.ts'
@@ -31,7 +31,7 @@ export async function findObsolete(
   changes: Change[],
 ): Promise<Change[]> {
   const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
-  const streams = complete(await listStreams(api), 'streams').filter(({config}) => !isTemporary(config))
+  const streams = complete(await listReachableStreams(api), 'streams').filter(({config}) => !isTemporary(config))
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length
   const remove = async (removal: StreamOperation | ConsumerOperation, info: StreamInfo, own: Protection) => {
@@ -42,7 +42,7 @@ export async function findObsolete(
     const {name: stream} = info.config
     const isObsolete = isOwn(info.config) && !wanted.get(stream)?.config
     if (isOwn(info.config) && !isObsolete) kept++
-    const listing = info.state.consumer_count > 0 ? await listConsumers(api, stream) : undefined
+    const listing = info.state.consumer_count > 0 ? await listReachableConsumers(api, stream) : undefined
     const consumers = listing ? complete(listing, `consumers of ${stream}`) : []
     if (isObsolete) {
       // Its consumers are deleted with it.

@@ -4,7 +4,7 @@ import {CliError, describeError, ExitCode} from '../errors.ts'
 import {greatest, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {withoutServerMetadata} from '../jetstream/config/metadata.ts'
-import {type ConsumerConfig, listConsumers} from '../jetstream/consumers.ts'
+import {type ConsumerConfig, listReachableConsumers} from '../jetstream/consumers.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {checkUnchanged, conflict, isSameConfig} from '../jetstream/loss/check.ts'
 import {deleteConsumer, deleteStream} from '../jetstream/loss/requests.ts'
@@ -78,7 +78,7 @@ export async function recreateStream(
 
 /** @throws CliError if not all consumers are known, or (8) if one was changed since the changes were planned */
 async function consumersOf(api: JetStreamApi, stream: string, changes: ConsumerChange[]): Promise<Pair[]> {
-  const listing = await listConsumers(api, stream)
+  const listing = await listReachableConsumers(api, stream)
   const [missing] = unreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
   const changed = changes.find(({consumer, before}) => {

@@ -19,7 +19,9 @@ const users: Record<string, Permissions> = {
     '$JS.API.CONSUMER.DELETE.>',
   ),
   nocreate: denied('$JS.API.CONSUMER.CREATE.>'),
+  noread: denied('$JS.API.CONSUMER.CREATE.>', '$JS.API.STREAM.MSG.GET.>', '$JS.API.DIRECT.GET.>'),
   nonames: denied('$JS.API.STREAM.NAMES'),
+  nolist: denied('$JS.API.STREAM.NAMES', '$JS.API.STREAM.LIST', '$JS.API.STREAM.INFO.KV_S'),
   nodelete: denied('$JS.API.STREAM.DELETE.>'),
   noflow: denied('$JS.FC.>'),
   nodirect: denied('$JS.API.DIRECT.GET.>'),
@@ -50,6 +52,8 @@ test.each([
   ['nolook', 'stream grep S "[89]" --raw', '8\n9\n'],
   ['nolook', 'sub --stream S --raw -T', numbers(10)],
   ['nolook', 'sub --stream S --raw --last --count 1', '9\n'],
+  ['nocreate', 'stream cat S --raw', numbers(10)],
+  ['directonly', 'stream cat S --raw', numbers(10)],
   ['directonly', 'sub --stream S --direct --raw -T', numbers(10)],
   ['directonly', 'sub --stream S s.2 --direct --raw -T', '5\n'],
   ['directonly', 'sub --stream S --direct --raw --count 3', numbers(3)],
@@ -68,8 +72,8 @@ test('reading warns if a missing permission makes the end of the stream less cer
 })
 
 test.each([
-  ['nocreate', 'stream cat S', CREATE],
-  ['nocreate', 'sub --stream S -T', CREATE],
+  ['noread', 'stream cat S', CREATE],
+  ['noread', 'sub --stream S -T', CREATE],
   ['nodirect', 'sub --stream S --direct', '$JS.API.DIRECT.GET.S'],
   ['nolook', 'stream cat S --last 3', '$JS.API.STREAM.INFO.S'],
   ['nonames', 'stream ls -n', '$JS.API.STREAM.NAMES'],
@@ -78,6 +82,18 @@ test.each([
   const {stdout, stderr, code} = await as(user, line)
   expect(stderr).toContain(`not permitted to publish to "${subject.replace('>', '')}`)
   expect({stdout, code}).toEqual({stdout: '', code: 4})
+})
+
+test('commands for one stream need no permission to list all', async () => {
+  const config = {name: 'LIMITED', durable_name: 'LIMITED', ack_policy: 'explicit', max_deliver: 3}
+  await admin.api('CONSUMER.CREATE.S.LIMITED', {stream_name: 'S', config})
+  for (const line of ['export S', 'lint S', 'stream info S', 'consumer report S']) {
+    const {stdout, code} = await as('nolist', line)
+    expect({isEmpty: stdout === '', code}, line).toEqual({isEmpty: false, code: 0})
+  }
+  expect((await as('nolist', 'export S')).stdout).toBe((await as('admin', 'export S')).stdout)
+  expect(await as('nolist', 'export NOSUCH')).toMatchObject({code: 3})
+  expect(await as('nolist', 'export')).toMatchObject({code: 4})
 })
 
 describe.each(['consumer next S C --count 3 --raw', 'sub --stream S --durable C --count 3 --raw'])('%s', (line) => {

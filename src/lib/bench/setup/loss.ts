@@ -76,7 +76,9 @@ async function forecastWork(api: JetStreamApi, plan: BenchmarkPlan, info: Stream
   if (role === 'publisher' || role === 'requester') return forecastPublishing(api, plan)
   if (!info || isOwnStream(info.config) || info.state.messages === 0) return []
   if (role === 'putter') return [describe(info, await estimateOverwritten(api, plan, info))]
-  if (role === 'consumer') return [await forecastConsuming(api, plan, info)]
+  // Without a name, the benchmark reads as `stream cat` does.
+  const consumer = plan.consumer?.name
+  if (consumer !== undefined) return [await forecastConsuming(api, plan, info, consumer)]
   return []
 }
 
@@ -120,10 +122,14 @@ async function estimateOverwritten(api: JetStreamApi, plan: BenchmarkPlan, info:
   return atMost(revisions, `revisions of ${counted(keys.length, 'key')} that it overwrites`)
 }
 
-async function forecastConsuming(api: JetStreamApi, plan: BenchmarkPlan, info: StreamInfo): Promise<Forecast> {
+async function forecastConsuming(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  info: StreamInfo,
+  name: string,
+): Promise<Forecast> {
   const {config, state} = info
-  const name = plan.consumer?.name
-  const existing = name === undefined ? undefined : await ifFound(consumerInfo(api, config.name, name))
+  const existing = await ifFound(consumerInfo(api, config.name, name))
   const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
   if (existing && name !== OWN_CONSUMER) {
     const loss = config.retention === 'limits' ? NO_LOSS : atMost(consumed, 'the messages that it consumes')
@@ -135,7 +141,7 @@ async function forecastConsuming(api: JetStreamApi, plan: BenchmarkPlan, info: S
   // A consumer that an earlier benchmark left is deleted.
   if (existing && config.retention === 'interest')
     return describe(info, atMost(state.messages, 'messages without interest'))
-  const isQueue = config.retention === 'workqueue' && name !== undefined
+  const isQueue = config.retention === 'workqueue'
   const loss = isQueue ? atMost(consumed, 'the messages that it consumes') : await estimateTemporaryConsumer(api, info)
   return describe(info, loss)
 }

@@ -1,8 +1,8 @@
 import {greatest, type Integer, least, minus, plus} from '../../integers.ts'
 import {covers, matcher} from '../../message/subject.ts'
 import type {JetStreamApi} from '../api.ts'
-import {type ConsumerConfig, consumerInfo, listConsumers} from '../consumers.ts'
-import {isServerAtLeast} from '../requirements.ts'
+import {type ConsumerConfig, consumerInfo, listReachableConsumers} from '../consumers.ts'
+import {keepsDeadMessages} from '../read/method.ts'
 import {type StreamInfo, streamSubjects} from '../streams.ts'
 import {isLower, MAX_SUBJECTS} from './limits.ts'
 import {addLosses, atMost, exactly, type Loss, NO_LOSS, whenInactive} from './loss.ts'
@@ -10,9 +10,6 @@ import type {ConsumerOperation, ConsumerReset} from './operation.ts'
 
 const NO_INTEREST = 'messages without interest'
 const GIVEN_UP = 'messages that consumers gave up on'
-
-/** The first release that was tested and keeps messages that a consumer gave up on when another one is deleted. */
-const KEEPS_DEAD_MESSAGES = '2.10.27'
 
 /** What a server removes because of a change of a consumer. */
 export async function estimateConsumerLoss(
@@ -52,9 +49,9 @@ export function estimateDeletedConsumers({config, state}: StreamInfo, count: num
  */
 export async function estimateTemporaryConsumer(api: JetStreamApi, {config, state}: StreamInfo): Promise<Loss> {
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
-  if (await isServerAtLeast(api, KEEPS_DEAD_MESSAGES)) return NO_LOSS
+  if (await keepsDeadMessages(api)) return NO_LOSS
 
-  const {items, missing} = await listConsumers(api, config.name)
+  const {items, missing} = await listReachableConsumers(api, config.name)
   const canGiveUp = missing.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
   return canGiveUp ? atMost(state.messages, GIVEN_UP) : NO_LOSS
 }

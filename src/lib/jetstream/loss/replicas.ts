@@ -1,7 +1,7 @@
 import {CliError} from '../../errors.ts'
 import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
 import {type ClusterInfo, peersOf} from '../cluster-info.ts'
-import {listConsumers} from '../consumers.ts'
+import {listReachableConsumers} from '../consumers.ts'
 import {type StreamInfo, streamInfo} from '../streams.ts'
 import type {Forecast} from './announcement.ts'
 import {toForecast} from './forecast.ts'
@@ -54,6 +54,6 @@ function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boo
 /** Consumers can have fewer replicas than their stream. */
 async function countLostConsumers(api: JetStreamApi, {config, state}: StreamInfo, peer: string): Promise<number> {
   if (state.consumer_count === 0) return 0
-  const {items} = await listConsumers(api, config.name)
+  const {items} = await listReachableConsumers(api, config.name)
   return items.filter(({cluster}) => cluster?.leader === peer && peersOf(cluster).length === 0).length
 }

@@ -3,7 +3,7 @@ import {SubjectIndex} from '../../message/subject-index.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from '../api.ts'
 import {unreachable} from '../pages.ts'
 import {
-  listStreams,
+  listReachableStreams,
   type StreamConfig,
   type StreamInfo,
   type StreamSource,
@@ -138,7 +138,7 @@ function hasPassed(destination: Destination | undefined, stream: StreamInfo): bo
  * @param names the streams to use if the user may not list streams
  */
 export async function readRoutes(api: JetStreamApi, names: string[] = []): Promise<Routes> {
-  const listing = await ifPermitted(listStreams(api))
+  const listing = await ifPermitted(listReachableStreams(api))
   if (!listing) {
     const named = await Promise.all(names.map((name) => ifFound(streamInfo(api, name))))
     const streams = named.filter((stream) => stream !== undefined)

@@ -11,7 +11,8 @@ import {ApiError, type JetStreamApi, type Json} from '../api.ts'
 import {Delivery} from '../consume/delivery.ts'
 import {type PullBody, PullRequests} from '../consume/request.ts'
 import {readStatus} from '../consume/status.ts'
-import {readConsumer} from '../consumers.ts'
+import {Announcement} from '../loss/announcement.ts'
+import {deleteConsumer, sendConsumer} from '../loss/requests.ts'
 import type {Start} from './position.ts'
 
 /** Heartbeat of idle consumers. */
@@ -220,7 +221,7 @@ type CreatedConsumer = {
   maxBatch: number
 }
 
-/** Creates a temporary consumer without acknowledgements. */
+/** Creates a temporary consumer without acknowledgements. That can delete messages: ask `chooseGetter` first. */
 export async function createConsumer(api: JetStreamApi, options: ConsumerOptions): Promise<CreatedConsumer> {
   const {stream, start, headersOnly, deliver, name = nuid.next()} = options
   // The server requires subjects for last_per_subject.
@@ -241,8 +242,7 @@ export async function createConsumer(api: JetStreamApi, options: ConsumerOptions
     // prescribe or limit them.
     max_ack_pending: -1,
   }
-  const subject = `CONSUMER.CREATE.${stream}.${name}${single ? `.${single}` : ''}`
-  const info = readConsumer(await api.request(subject, {stream_name: stream, config}))
+  const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
   return {
     name,
     pending: Number(integerOf(info.num_pending)),
@@ -266,7 +266,7 @@ export const allowsNoConsumer = (error: unknown) => error instanceof ApiError &&
  * inactive.
  */
 export async function removeConsumer(api: JetStreamApi, stream: string, name: string): Promise<boolean> {
-  const request = api.request(`CONSUMER.DELETE.${stream}.${name}`, undefined, Math.min(api.timeout, 500))
+  const request = deleteConsumer(api, stream, name, Announcement.forOwnData(stream), Math.min(api.timeout, 500))
   return request.then(() => true, isAnswer)
 }
 
