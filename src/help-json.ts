@@ -60,7 +60,7 @@ const MEANINGS: Record<keyof typeof ExitCode, string> = {
   Failed: 'failure without a more specific code',
   Usage: 'invalid command line',
   NotFound: 'not found',
-  Auth: 'authentication failed, or permission denied',
+  Auth: 'authentication failed, permission denied, or read-only context',
   Unreachable: 'server unreachable, or connection lost for good',
   Timeout: 'timeout',
   NoResponders: 'no responders',

@@ -60,14 +60,15 @@ const ONLY_PREVIEWED: [line: string, preview: string][] = [
   ['server account purge APP', 'Would delete all data of account APP: 4 streams, '],
 ]
 
-/** Commands with --force and --dry-run that have their tests in other files. */
+/** Commands that have their tests in other files. */
 const TESTED_ELSEWHERE = [
+  'bench js consume',
+  'bench js fetch',
   'bench run',
   'consumer edit',
-  'consumer pause',
-  'consumer resume',
+  'consumer reset',
   'dead-letters replay',
-  'object sync',
+  'kv import',
   'stream edit',
 ]
 
@@ -133,10 +134,10 @@ test('--dry-run of the commands for servers changes nothing', async () => {
   expect(await state()).toEqual(before)
 })
 
-test('this file covers every command that deletes something', () => {
+test('this file covers every command that deletes something and has --dry-run', () => {
   const deleting = commands
     .filter(
-      ({summary, flags}) => /^(Delete|Remove|Unregister) /.test(summary) || ('force' in flags && 'dry-run' in flags),
+      ({impact, flags}) => impact === 'deletes' && 'dry-run' in flags,
     )
     .map((command) => typed(command))
   const tested = [...DELETIONS, ...ONLY_PREVIEWED].map(([line]) => line)

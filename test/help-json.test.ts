@@ -27,7 +27,7 @@ const declared = (flags: object) =>
       const switches = {negatable: allowNo || undefined, repeatable: multiple || undefined}
       return {name, char, aliases, type, values: options, description: summary, ...switches}
     })
-const withoutDefaults = (flags: FlagHelp[]) => flags.map(({value, default: _, env, ...flag}) => flag)
+const withoutDefaults = (flags: FlagHelp[]) => flags.map(({value, default: _, env, impact, ...flag}) => flag)
 
 test('describes flags and arguments as oclif parses them', async () => {
   const {json, ...connection} = globalFlags

@@ -733,12 +733,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[STREAM, SLY, ...LIAR], {keys: [[/Really/, 'n\r']]}],
     [
       [STREAM, ...LIAR],
-      {
-        keys: [
-          [/Select a Peer/, '\r'],
-          [/Really/, 'n\r'],
-        ],
-      },
+      {keys: [[/Select a Peer/, '\r']]},
     ],
   ],
   'stream:cluster:step-down': [[[STREAM]]],

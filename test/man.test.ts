@@ -54,6 +54,8 @@ DESCRIPTION
        Deleting a key adds a delete marker, which watchers see, and keeps its
        history.  purge removes the history too.
 
+       Impact: deletes.
+
 ARGUMENTS
        BUCKET Name of the bucket
 

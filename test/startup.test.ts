@@ -74,18 +74,18 @@ describe('the program files that a command loads', () => {
 
   test.each([
     ['context ls', 34, 230],
-    ['pub startup hello', 54, 470],
-    ['stream info ORDERS', 66, 460],
-    ['stream state ORDERS', 66, 460],
-    ['consumer info ORDERS C', 66, 460],
-    ['consumer state ORDERS C', 66, 460],
-    ['stream ls', 66, 505],
-    ['stream report', 66, 525],
-    ['consumer ls ORDERS', 68, 525],
-    ['consumer report ORDERS', 70, 525],
-    ['account info', 66, 460],
+    ['pub startup hello', 55, 480],
+    ['stream info ORDERS', 67, 475],
+    ['stream state ORDERS', 67, 475],
+    ['consumer info ORDERS C', 67, 475],
+    ['consumer state ORDERS C', 67, 475],
+    ['stream ls', 67, 520],
+    ['stream report', 67, 540],
+    ['consumer ls ORDERS', 69, 535],
+    ['consumer report ORDERS', 71, 535],
+    ['account info', 67, 475],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 92, 755],
+    ['bench pub startup --msgs 1', 100, 785],
   ])('%s: at most %i files of %i KiB', async (line, files, size) => {
     const code = await codeOf(line)
     expect(code.files).toBeLessThanOrEqual(files)

@@ -297,7 +297,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     else this.log(text)
   }
 
-  /** Asks for confirmation of something that removes no data from a server. Without a terminal, --force is required, or `flag` instead. */
+  /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
   protected async confirm(question: string, {force}: {force?: boolean}, flag = '--force'): Promise<void> {
     this.finishChanges()
     if (force) return

@@ -94,7 +94,7 @@ test('announces messages that are deleted with the interest of a consumer, and l
   await run('consumer add S C --pull --defaults')
   await fill(client)
   write('streams: [{name: S, consumers: [{name: C, filter_subject: s.1}]}]')
-  expect((await run('diff -f a.yaml')).stdout).toContain('; deletes messages without interest, at most 10\n')
+  expect((await run('diff -f a.yaml')).stdout).toContain('; deletes messages without interest, at most 5\n')
   write('streams: [{name: S, consumers: [{name: C, deliver_policy: new}]}]')
   expect((await run('diff -f a.yaml')).stdout).toContain('; deletes 10 messages; its position is lost\n')
   expect((await run('apply -f a.yaml --yes --recreate')).code).toBe(2)
@@ -134,7 +134,7 @@ test('counts the messages of every work queue from which a stream gets more', as
     return (await run('diff -f a.yaml')).stdout
   }
   expect(await announced('sources: [A, B]')).toContain(
-    '; deletes messages from work queue A and work queue B, at most 1,006\n',
+    '; deletes messages from work queue A and messages from work queue B, at most 1,006\n',
   )
   const filters = (...subjects: string[]) =>
     `sources: [A, ${subjects.map((subject) => `{name: B, filter_subject: ${subject}}`).join(', ')}]`
@@ -175,7 +175,7 @@ describe('--recreate', () => {
     await run('consumer add S C --pull --max-deliver 7 --defaults')
     await fill(client)
     write('streams: [{name: S, storage: memory, consumers: [{name: C, ack_wait: 1m}, {name: D}]}]')
-    expect(await run(line)).toMatchObject({code: 0, stderr: ''})
+    expect(await run(line)).toMatchObject({code: 0, stderr: expect.stringMatching(/^\S+ \[\S+] Recreated stream S\n$/)})
     expect(await run('diff -f a.yaml')).toMatchObject({code: 0, stdout: 'No changes\n'})
     expect((await json('consumer info S C')).config).toMatchObject({max_deliver: 7, ack_wait: 60_000_000_000})
     // Mirrors of the stream skip messages with lower numbers than before.

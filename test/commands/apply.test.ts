@@ -326,7 +326,7 @@ describe('apply', () => {
     expect((await run('apply -f a.yaml --yes --context prod', env)).code).toBe(0)
     expect((await run('diff -f a.yaml --context prod', env)).stdout).toBe('No changes\n')
     write('a.yaml', 'context: prod\nstreams: [{name: T}]')
-    await fails('apply -f a.yaml --context prod', 2, 'Apply 1 change to the server of context prod?', env)
+    await fails('apply -f a.yaml --context prod', 2, '[prod] Apply 1 change?', env)
   })
 
   test('the workflows in docs/apply.md show, apply and detect changes', async () => {

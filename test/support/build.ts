@@ -14,6 +14,7 @@ export type Flag = {
   aliases?: string[]
   summary?: string
   hidden?: boolean
+  required?: boolean
   allowNo?: boolean
   helpValue?: string
   options?: string[]

@@ -19,8 +19,8 @@ const LISTED: {[command: string]: string[]} = {
   'consumer:copy': GROUPS,
   'stream:report': ['consumers', 'messages', 'name', 'storage'],
   subscribe: ['all'],
-  'context:add': ['description', 'decode'],
-  'context:copy': ['description', 'decode'],
+  'context:add': ['description', 'decode', 'read-only'],
+  'context:copy': ['description', 'decode', 'read-only'],
 }
 
 /** The code of each command with everything it imports. */
@@ -75,6 +75,7 @@ export async function flagReads(): Promise<Map<string, Set<string>>> {
       ...(code.includes('function monitorConsumer(') ? Object.keys(CONSUMER_THRESHOLDS) : []),
       // From the base class, which is not in the bundles.
       ...(code.includes('this.confirm(') ? ['force'] : []),
+      ...(/this\.(confirmChange|announceLoss)\(/.test(code) ? ['force', 'dry-run'] : []),
       ...(code.includes('this.printing(') ? ['raw', 'format', 'decode', 'schema', 'expression'] : []),
       ...(code.includes('this.encoder(') ? ['encode', 'schema'] : []),
       ...(LISTED[id] ?? []),

@@ -69,7 +69,7 @@ export class ShellSettings {
     return contextInUse({})
   }
 
-  /** The name of the context, or the address of the server if it is not that of the context, and whether it is read-only. */
+  /** The name of the context or the address of the server, and whether it is read-only. */
   get place(): string {
     const settings = this.resolve()
     return nameServer(settings) + (settings.readOnly ? READ_ONLY : '')

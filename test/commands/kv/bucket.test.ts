@@ -107,9 +107,9 @@ test('unreachable buckets are reported, but no other streams', async () => {
   const answer = {total: 3, offset: 0, limit: 256, streams: [], missing: ['ORDERS', 'KV_AWAY', 'OBJ_AWAY']}
   client.nc.subscribe('AWAY.STREAM.LIST', {callback: (_, request) => void request.respond(JSON.stringify(answer))})
   await client.nc.flush()
-  const {stdout, stderr} = await nats('kv ls --js-api-prefix AWAY')
-  expect(stdout).toBe('No Key-Value buckets found\n')
-  expect(stderr).toMatch(/^\S+ WARNING: AWAY cannot be reached: .*\n$/)
+  const {stdout, stderr} = await nats.fails('kv ls --js-api-prefix AWAY', 9, 'AWAY cannot be reached')
+  expect(stdout).toBe('')
+  expect(stderr).not.toMatch(/ORDERS|OBJ_/)
 })
 
 test('features that older servers lack are reported', async () => {

@@ -162,7 +162,7 @@ describe('server cluster', () => {
     expect(await system.nats('server cluster peer-remove N3 --force')).toMatchObject({
       code: 0,
       stdout: 'Removed server N3 from the JetStream cluster\n',
-      stderr: '',
+      stderr: expect.stringContaining('WARNING: Server N3: it is down, so its streams are not known'),
     })
     await system.nats.fails('server cluster peer-remove N3 --force', 3, 'the JetStream cluster has no server N3')
   })

@@ -65,7 +65,7 @@ describe('with a server', async () => {
       plans.map((changes) => changes.map((change) => [change.kind === 'key' && change.key, change.action])),
     ).toEqual([
       [
-        [undefined, 'create'],
+        [false, 'create'],
         ['a', 'create'],
         ['b', 'create'],
       ],

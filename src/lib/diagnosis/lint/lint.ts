@@ -99,7 +99,7 @@ async function lintStreams(api: JetStreamApi, options: Options & {checks: Accoun
   return {report: reportOf(findings, checks, {...seen, servers: 0}), missing: [...texts, ...unlisted], unchecked}
 }
 
-/** Describes the reports that no stream stores. A user who checks one stream may not be permitted to list the others. */
+/** Describes the reports that no stream stores. A user who checks one stream may not list the others. */
 async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
   try {
     const configs = (await deadLetterStreams(api)).map(({config}) => config)

@@ -1,3 +1,4 @@
+import {describeLoss} from './operation.ts'
 import {Exit, ExitCode} from '../../errors.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
@@ -12,6 +13,10 @@ export type Forecast = {
   descriptions: string[]
   /** @throws CliError (8) if the forecast no longer holds */
   recheck?: () => Promise<void>
+}
+
+export function toForecast(title: string, subject: {stream: string; action: string; consumer?: string}, loss: Loss): Forecast {
+  return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
 }
 
 /** A change that a command is about to make. */

@@ -1,12 +1,12 @@
 import {ifFound, ifPermitted, type JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, consumerInfo} from '../consumers.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
-import type {Forecast} from './announcement.ts'
+import {type Forecast, toForecast} from './announcement.ts'
 import {checkAsAnnounced, checkUnchanged} from './check.ts'
 import {estimateDeletedConsumers, isTemporary} from './consumers.ts'
 import {estimateLoss} from './estimate.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
-import {describeLoss, type Operation} from './operation.ts'
+import type {Operation} from './operation.ts'
 import {estimateOriginLoss, listOrigins} from './origins.ts'
 
 /** A user may be permitted to make a change, but not to read the stream. */
@@ -27,12 +27,6 @@ export async function forecastLoss(api: JetStreamApi, title: string, operation: 
     else await checkUnchanged(api, operation, loss)
   }
   return {...toForecast(title, operation, loss), recheck}
-}
-
-type Subject = {stream: string; action: string; consumer?: string}
-
-export function toForecast(title: string, subject: Subject, loss: Loss): Forecast {
-  return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
 }
 
 /** Creating a stream that exists changes nothing, so only a new one with a mirror or sources can delete something. */

@@ -1,8 +1,9 @@
+import {isSystemStream} from '../name.ts'
 import {CliError} from '../../errors.ts'
 import {least} from '../../integers.ts'
 import {ifFound, JetStreamApi} from '../api.ts'
 import {sameValue} from '../config/fields.ts'
-import {type StreamConfig, type StreamInfo, type StreamSource, streamInfo} from '../streams.ts'
+import {isNamed, type StreamConfig, type StreamInfo, type StreamSource, streamInfo} from '../streams.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {estimateCopies, type Origin} from './copies.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
@@ -14,7 +15,7 @@ const MAX_WAIT_MS = 1000
 /** The mirror and the sources of a stream. */
 export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
   const {mirror, sources} = config ?? {}
-  return [...(mirror ? [mirror] : []), ...(sources ?? [])]
+  return [mirror, ...(sources ?? [])].filter(isNamed)
 }
 
 /** The origins that only `config` has, or with other filters than `other`. */
@@ -75,6 +76,8 @@ async function examine(
     return origin ? await estimate({origin, originApi}) : NO_LOSS
   } catch (error) {
     if (!(error instanceof CliError)) throw error
+    // Buckets always have the retention policy `limits`.
+    if (isSystemStream(name)) return NO_LOSS
     return {...NO_LOSS, unchecked: `whether stream ${name} loses messages, as a work queue would`}
   }
 }

@@ -3,8 +3,7 @@ import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
 import {type ClusterInfo, peersOf} from '../cluster-info.ts'
 import {listReachableConsumers} from '../consumers.ts'
 import {type StreamInfo, streamInfo} from '../streams.ts'
-import type {Forecast} from './announcement.ts'
-import {toForecast} from './forecast.ts'
+import {type Forecast, toForecast} from './announcement.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
 
 /** Short, because a stream without a leader never responds, and removing a replica can be the way to repair it. */

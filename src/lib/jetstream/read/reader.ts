@@ -73,7 +73,7 @@ async function chooseMethod(api: JetStreamApi, slice: Slice, context: ReadContex
 }
 
 /**
- * If the consumer is lost, a new one continues after the last message. Push consumers are used, which are faster, unless
+ * If the consumer is lost, a new one continues after the last message. It uses the faster push consumers, unless
  * the deliver subject does not reach us (the API of another account or domain) or a push consumer fell silent.
  */
 async function readWithConsumer(api: JetStreamApi, slice: Slice, receiver: Receiver, context: ReadContext) {
