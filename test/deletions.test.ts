@@ -136,9 +136,7 @@ test('--dry-run of the commands for servers changes nothing', async () => {
 
 test('this file covers every command that deletes something and has --dry-run', () => {
   const deleting = commands
-    .filter(
-      ({impact, flags}) => impact === 'deletes' && 'dry-run' in flags,
-    )
+    .filter(({impact, flags}) => impact === 'deletes' && 'dry-run' in flags)
     .map((command) => typed(command))
   const tested = [...DELETIONS, ...ONLY_PREVIEWED].map(([line]) => line)
   expect(deleting.filter((name) => !tested.some((line) => line.startsWith(`${name} `)))).toEqual(TESTED_ELSEWHERE)

@@ -731,10 +731,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'stream:cluster:balance': [[[...LIAR]]],
   'stream:cluster:peer-remove': [
     [[STREAM, SLY, ...LIAR], {keys: [[/Really/, 'n\r']]}],
-    [
-      [STREAM, ...LIAR],
-      {keys: [[/Select a Peer/, '\r']]},
-    ],
+    [[STREAM, ...LIAR], {keys: [[/Select a Peer/, '\r']]}],
   ],
   'stream:cluster:step-down': [[[STREAM]]],
   'stream:copy': [[[STREAM, `COPY${SLY}`, '--subjects', 'copy']]],
@@ -789,8 +786,11 @@ test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id,
     expect(output, args.join(' ')).toContain('pwned')
     expect(output.replace(OWN, '').replace(more.keys ? QUESTION : /$^/, ''), args.join(' ')).not.toMatch(OBEYED)
     if (!args.includes('--json') && !args.includes('-j')) continue
-    // Removes warnings, which share the terminal. The rest must still be valid JSON with the same content.
-    const json = output.split('\r\n').filter((line) => /^[[\]{} ]/.test(line))
+    // Removes warnings and errors, which share the terminal. The rest must still be valid JSON with the same content.
+    const json = output
+      .replace(/\S*nats: error:.*/s, '')
+      .split('\r\n')
+      .filter((line) => /^[[\]{} ]/.test(line))
     const values = json[0] === '{' || json[0] === '[' ? [json.join('\n')] : json
     for (const value of values) expect(JSON.stringify(JSON.parse(value))).toContain(SLY)
   }

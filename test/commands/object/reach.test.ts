@@ -27,9 +27,15 @@ test('object commands work with a bucket of another domain', async () => {
   expect(await hubObjects.digest('OB', 'dir/big')).toBe(digest)
   expect(sha256((await nats(`object cat OB dir/big ${flags}`)).raw)).toBe(digest)
   expect(await nats(`object get OB dir/big ${flags}`, {cwd})).toMatchObject({code: 0, stderr: ''})
-  expect(await nats(`object put OB dir/big -f ${flags}`, {cwd})).toMatchObject({code: 0, stderr: expect.stringMatching(/, (domain|API) .*] Replaced OB > dir\/big/)})
+  expect(await nats(`object put OB dir/big -f ${flags}`, {cwd})).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/, (domain|API) .*] Replaced OB > dir\/big/),
+  })
   expect(Object.values(await hubObjects.chunks('OB'))).toEqual([16])
-  expect(await nats(`object sync dir OB --delete ${flags}`, {cwd})).toMatchObject({code: 0, stderr: expect.stringContaining('Deleted 1 object')})
+  expect(await nats(`object sync dir OB --delete ${flags}`, {cwd})).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('Deleted 1 object'),
+  })
   expect(await hubObjects.digest('OB', 'big')).toBe(digest)
   expect(await nats(`object sync copy OB --down ${flags}`, {cwd})).toMatchObject({code: 0, stderr: ''})
   expect(readdirSync(join(cwd, 'copy'))).toEqual(['big'])

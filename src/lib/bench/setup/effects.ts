@@ -26,7 +26,12 @@ const countMessages = ({messages, warmup, repeat}: BenchmarkPlan): number =>
   messages === undefined || warmup ? Infinity : messages * repeat
 
 /** @param names the streams that store the subject */
-export async function forecastPublishing(api: JetStreamApi, plan: BenchmarkPlan, subject: string, names: string[]): Promise<Forecast[]> {
+export async function forecastPublishing(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  subject: string,
+  names: string[],
+): Promise<Forecast[]> {
   const headers = encodeHeaders(parseHeaders(plan.headers))?.length ?? 0
   const size = plan.size + headers + (plan.stream ? OWN_HEADER_BYTES : 0)
   const publication = {subject, messages: countMessages(plan), size}

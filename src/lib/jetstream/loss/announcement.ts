@@ -1,7 +1,7 @@
-import {describeLoss} from './operation.ts'
 import {Exit, ExitCode} from '../../errors.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
+import {describeLoss} from './operation.ts'
 
 /** What the server will remove as a consequence of a request about a stream. */
 export type Forecast = {
@@ -15,7 +15,11 @@ export type Forecast = {
   recheck?: () => Promise<void>
 }
 
-export function toForecast(title: string, subject: {stream: string; action: string; consumer?: string}, loss: Loss): Forecast {
+export function toForecast(
+  title: string,
+  subject: {stream: string; action: string; consumer?: string},
+  loss: Loss,
+): Forecast {
   return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
 }
 
