@@ -1,11 +1,11 @@
 import {NotFoundError, UsageError} from '../errors.ts'
 import {Args} from '../flags.ts'
+import {subjectMapping} from '../message/subject-mapping.ts'
 import {askText} from '../output/ask.ts'
 import {number} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
 import {quote} from '../secrets.ts'
 import type {Mapping, Mappings} from './claims.ts'
-import {subjectMapping} from './subject-mapping.ts'
 
 const SOURCE = 'Subject that messages are published to'
 export const sourceArg = Args.string({description: SOURCE})

@@ -83,3 +83,22 @@ export function refusePartialWildcards(text: string, what: string): string {
     'a wildcard stands for whole tokens: a.*, a.>',
   )
 }
+
+export const hasWildcard = (subject: string): boolean => /(^|\.)[*>](\.|$)/.test(subject)
+
+/** A narrow pattern that matches all of the subjects, of which there is at least one. */
+export function commonPattern(subjects: Iterable<string>): string {
+  let common: string[] | undefined
+  for (const subject of subjects) {
+    const tokens = subject.split('.')
+    common = common ? widen(common, tokens) : tokens
+  }
+  return common?.join('.') ?? '>'
+}
+
+function widen(one: string[], other: string[]): string[] {
+  const length = Math.min(one.length, other.length)
+  const tokens = one.slice(0, length).map((token, i) => (token === other[i] ? token : '*'))
+  const hasOpenEnd = one.length !== other.length || one.at(-1) === '>' || other.at(-1) === '>'
+  return hasOpenEnd ? tokens.with(-1, '>') : tokens
+}

@@ -1,6 +1,6 @@
 import {UsageError} from '../errors.ts'
-import {checkSubject, matcher} from '../message/subject.ts'
 import {quote} from '../secrets.ts'
+import {checkSubject, matcher} from './subject.ts'
 
 /**
  * Maps subjects like nats-server 2.15, with its checks and messages

@@ -1,0 +1,261 @@
+import {mapConcurrently} from '../../concurrent.ts'
+import type {Integer} from '../../integers.ts'
+import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
+import {compare, parseSemVer} from '../../wire/internals.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import {ifPermitted, type JetStreamApi} from '../api.ts'
+import {readSlice} from '../read/reader.ts'
+import {jetstreamVersion} from '../requirements.ts'
+import {type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import {type Loss, NO_LOSS} from './loss.ts'
+import type {Routes} from './routes.ts'
+
+/** Some messages on a subject. */
+export type Publication = {
+  /** With wildcards, the messages can be on any subjects that match. */
+  subject: string
+  /** Can be Infinity. */
+  messages: number
+  /** Bytes of the headers and body of each message. */
+  size: number
+}
+
+export type Limit = 'max_msgs' | 'max_bytes' | 'max_msgs_per_subject'
+
+/** What the limits of a stream do with new messages. */
+export type StreamEffect = {
+  stream: StreamInfo
+  /** The existing messages that it deletes. */
+  loss: Loss
+  /** The limits because of which it deletes existing or new messages. */
+  limits: Limit[]
+  /** Whether it deletes some of the new messages for later ones. */
+  dropsNew: boolean
+  /** The limit at which it refuses new messages, if they reach one. */
+  refusesAt?: Limit
+}
+
+/** Up to this many subjects are counted with a request for each. */
+const MAX_REQUESTS = 64
+/** The maximum number of subjects whose messages are counted for a wildcard. */
+const MAX_SUBJECTS = 100_000
+/** The maximum number of bytes that are read to count the messages that a limit in bytes deletes. */
+const MAX_READ_BYTES = 64 * 2 ** 20
+/** The first release that was tested and deletes nothing because of max_bytes with `discard: new`. */
+const KEEPS_WITH_DISCARD_NEW = '2.10.27'
+/** A file stores the length of the headers, if a message has some. */
+const HEADER_LENGTH_BYTES = 4
+/** The assumed length of the tokens for which the wildcards of a subject stand. */
+const WILDCARD_BYTES = 32
+
+/**
+ * Finds out what happens in all streams that store some new messages, including mirrors and streams with sources. See
+ * `routes.gaps` for streams that could not be considered.
+ *
+ * @param removed messages that are deleted first, by the name of their stream and with their subjects there
+ * @returns an effect for each of these streams, also for those that lose nothing
+ */
+export function estimatePublication(
+  routes: Routes,
+  publications: Iterable<Publication>,
+  removed = new Map<string, Publication[]>(),
+): Promise<StreamEffect[]> {
+  const arrivals = new Map<StreamInfo, Arrival>()
+  for (const {subject: published, messages, size} of publications) {
+    if (messages === 0) continue
+    for (const {stream, subject, addedBytes, isCertain} of routes.find(published)) {
+      const arrival = arrivals.get(stream) ?? {added: [], isCertain: true}
+      arrival.added.push({subject, messages, size: size + addedBytes + estimateOverhead(stream.config, subject)})
+      arrival.isCertain &&= isCertain
+      arrivals.set(stream, arrival)
+    }
+  }
+
+  return mapConcurrently([...arrivals], 4, ([stream, arrival]) =>
+    estimateEffect(routes.api, stream, arrival, removed.get(stream.config.name) ?? []),
+  )
+}
+
+type Arrival = {added: Publication[]; isCertain: boolean}
+/** Messages with the bytes that count for max_bytes. */
+type Amount = {messages: number; bytes: number}
+
+/** The bytes that a new message may need in addition to `storedSize`. */
+function estimateOverhead({storage}: StreamConfig, subject: string): number {
+  const forHeaders = storage === 'memory' ? 0 : HEADER_LENGTH_BYTES
+  return forHeaders + (hasWildcard(subject) ? WILDCARD_BYTES : 0)
+}
+
+/** The bytes that a message occupies in a stream, at least. */
+function storedSize({storage}: StreamConfig, subject: string, size: number): number {
+  return (storage === 'memory' ? 16 : 30) + Buffer.byteLength(subject) + size
+}
+
+function sumBySubject(config: StreamConfig, publications: Publication[]) {
+  const amounts = new Map<string, Amount & {largest: number}>()
+  for (const {subject, messages, size} of publications) {
+    const amount = amounts.get(subject) ?? {messages: 0, bytes: 0, largest: 0}
+    const stored = storedSize(config, subject, size)
+    amount.messages += messages
+    amount.bytes += messages * stored
+    amount.largest = Math.max(amount.largest, stored)
+    amounts.set(subject, amount)
+  }
+  return amounts
+}
+
+function sum(amounts: Iterable<Amount>): Amount {
+  const total = {messages: 0, bytes: 0}
+  for (const {messages, bytes} of amounts) {
+    total.messages += messages
+    total.bytes += bytes
+  }
+  return total
+}
+
+/** How far a value is above a limit. 0 and -1 mean no limit. */
+const excess = (value: number, limit: Integer = 0) => (limit > 0 ? Math.max(0, value - Number(limit)) : 0)
+
+async function estimateEffect(
+  api: JetStreamApi,
+  stream: StreamInfo,
+  {added, isCertain}: Arrival,
+  removed: Publication[],
+): Promise<StreamEffect> {
+  const {config, state} = stream
+  const removedBySubject = sumBySubject(config, removed)
+  const freed = sum(removedBySubject.values())
+  const existing = {messages: Number(state.messages) - freed.messages, bytes: Number(state.bytes) - freed.bytes}
+
+  const bySubject = await applySubjectLimit(api, stream, added, removedBySubject)
+  const {kept} = bySubject
+  const excessMessages = excess(existing.messages + bySubject.growth, config.max_msgs)
+  const excessBytes = excess(existing.bytes + kept.bytes, config.max_bytes)
+  const subjectLimit: Limit[] = bySubject.isReached ? ['max_msgs_per_subject'] : []
+  const streamLimits: Limit[] = []
+  if (excessMessages > 0) streamLimits.push('max_msgs')
+  if (excessBytes > 0) streamLimits.push('max_bytes')
+
+  // Consumers of work queues and interest streams can make room in the meantime.
+  const isExact = isCertain && bySubject.isExact && config.retention === 'limits'
+  if (config.discard === 'new') {
+    const replaces = !config.discard_new_per_subject
+    const [refusesAt] = replaces ? streamLimits : [...streamLimits, ...subjectLimit]
+    const forBytes = excessBytes > 0 && (await overfills(api)) ? await countOldest(api, stream, excessBytes) : 0
+    const deleted = Math.min(existing.messages, (replaces ? bySubject.deleted : 0) + forBytes)
+    const limits = replaces ? subjectLimit : []
+    if (forBytes > 0) limits.push('max_bytes')
+    const loss = toLoss(deleted, isExact && !refusesAt)
+    return {stream, loss, limits, dropsNew: replaces && bySubject.dropsNew, refusesAt}
+  }
+
+  const forBytes = await countOldest(api, stream, excessBytes)
+  const deleted = Math.min(existing.messages, bySubject.deleted + Math.max(excessMessages, forBytes))
+  const limits = [...subjectLimit, ...streamLimits]
+  const exceedsAlone = excess(kept.messages, config.max_msgs) > 0 || excess(kept.bytes, config.max_bytes) > 0
+  return {
+    stream,
+    loss: toLoss(deleted, isExact && excessBytes === 0 && limits.length < 2),
+    limits,
+    dropsNew: bySubject.dropsNew || exceedsAlone,
+  }
+}
+
+/** Old servers accept a message if its body fits below max_bytes, and then delete older ones for its overhead. */
+async function overfills(api: JetStreamApi): Promise<boolean> {
+  return compare(parseSemVer(await jetstreamVersion(api)), parseSemVer(KEEPS_WITH_DISCARD_NEW)) < 0
+}
+
+function toLoss(messages: number, isExact: boolean): Loss {
+  if (messages <= 0) return NO_LOSS
+  return isExact ? {messages, positions: 0} : {messages, positions: 0, estimated: 'older messages'}
+}
+
+type SubjectEffect = {
+  isReached: boolean
+  /** Existing messages that are deleted; the maximum unless `isExact`. */
+  deleted: number
+  isExact: boolean
+  dropsNew: boolean
+  /** The new messages that remain. */
+  kept: Amount
+  /** By how many messages the stream grows, at most. */
+  growth: number
+}
+
+async function applySubjectLimit(
+  api: JetStreamApi,
+  stream: StreamInfo,
+  publications: Publication[],
+  removed: Map<string, Amount>,
+): Promise<SubjectEffect> {
+  const {config} = stream
+  const added = sumBySubject(config, publications)
+  const all = sum(added.values())
+  const effect = {isReached: false, deleted: 0, isExact: true, dropsNew: false, kept: all, growth: all.messages}
+  const limit = Number(config.max_msgs_per_subject ?? 0)
+  if (limit <= 0) return effect
+
+  const subjects = [...added.keys()]
+  if (subjects.some(hasWildcard)) {
+    const deleted = await countReplaceable(api, stream, subjects, all.messages)
+    return {...effect, isReached: deleted > 0, deleted, isExact: false}
+  }
+
+  const counts = await countMessages(api, stream, subjects)
+  const kept: Amount[] = []
+  effect.growth = 0
+  for (const [subject, {messages, bytes, largest}] of added) {
+    const existing = (counts.get(subject) ?? 0) - (removed.get(subject)?.messages ?? 0)
+    const above = excess(existing + messages, limit)
+    const remaining = Math.min(messages, limit)
+    const deleted = Math.min(existing, above)
+    effect.isReached ||= above > 0
+    effect.dropsNew ||= messages > limit
+    effect.deleted += deleted
+    effect.growth += remaining - deleted
+    kept.push({messages: remaining, bytes: Math.min(bytes, remaining * largest)})
+  }
+  return {...effect, kept: sum(kept)}
+}
+
+/** The number of existing messages that a limit for each subject can delete, if the subjects have wildcards. */
+async function countReplaceable(api: JetStreamApi, stream: StreamInfo, patterns: string[], added: number) {
+  const {config, state} = stream
+  if (Number(state.num_subjects ?? 0) > MAX_SUBJECTS) return Math.min(added, Number(state.messages))
+
+  const matches = matcher(patterns)
+  let replaceable = 0
+  for (const [subject, count] of await countMessages(api, stream, patterns)) {
+    if (matches(subject)) replaceable += Math.min(count, excess(count + added, config.max_msgs_per_subject))
+  }
+  return Math.min(added, replaceable)
+}
+
+/** The number of messages on each subject that matches one of the patterns, and possibly on others. */
+async function countMessages(api: JetStreamApi, {config, state}: StreamInfo, patterns: string[]) {
+  if (state.messages === 0) return new Map<string, number>()
+  const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
+  const lists = await mapConcurrently(filters, 8, (filter) => streamSubjects(api, config.name, filter))
+  return new Map(lists.flat().map(({name, messages}) => [name, Number(messages)]))
+}
+
+/** How many of the oldest messages of a stream are needed to free some bytes, at most. */
+async function countOldest(api: JetStreamApi, {config, state}: StreamInfo, bytes: number): Promise<number> {
+  if (bytes === 0) return 0
+  if (bytes >= state.bytes) return Number(state.messages)
+  const smallest = storedSize(config, '.', 0)
+  // Other streams are read with a request for each message, or a consumer changes what they keep.
+  if (bytes > MAX_READ_BYTES || config.retention !== 'limits') return Math.ceil(bytes / smallest)
+
+  let count = 0
+  let left = bytes
+  const message: Receiver['message'] = ({subject, headers, body}) => {
+    count++
+    left -= storedSize(config, subject, headers.length + body.length)
+    return left <= 0
+  }
+  const slice = {stream: config.name, subjects: [], start: {sequence: state.first_seq}, end: state.last_seq}
+  await ifPermitted(readSlice(api, slice, {message}, {warn: () => {}}))
+  return count + Math.ceil(Math.max(0, left) / smallest)
+}

@@ -1,0 +1,88 @@
+import {UsageError} from '../../errors.ts'
+import {hasWildcard, overlap} from '../../message/subject.ts'
+import {subjectMapping} from '../../message/subject-mapping.ts'
+import type {Transform} from '../streams.ts'
+
+const WILDCARD = /^(?:\$(\d+)|\{\{\s*wildcard\s*\(\s*(\d+)\s*\)\s*\}\})$/i
+const ONE_TOKEN = /^\{\{\s*(partition|random|left|right)\s*\(/i
+const RANDOM = /\{\{\s*random\s*\(/i
+
+const mappings = new WeakMap<Transform, (subject: string) => string | undefined>()
+
+/**
+ * Applies a subject transform of a stream (ADR-36). The result has wildcards if the subject has some, or if it cannot
+ * be predicted, as with `random`.
+ *
+ * @returns undefined if the transform does not apply to the subject
+ */
+export function applyTransform(transform: Transform, subject: string): string | undefined {
+  const source = transform.src || '>'
+  if (!overlap(source, subject)) return undefined
+  if (!transform.dest) return subject
+
+  const mapped = hasWildcard(subject) ? undefined : compile(transform, source, transform.dest)(subject)
+  return mapped ?? transformPattern(source.split('.'), transform.dest.split('.'), subject.split('.'))
+}
+
+function compile(transform: Transform, source: string, destination: string) {
+  let mapping = mappings.get(transform)
+  try {
+    mapping ??= RANDOM.test(destination) ? () => undefined : subjectMapping(source, destination)
+  } catch (error) {
+    // Newer servers can have more functions.
+    if (!(error instanceof UsageError)) throw error
+    mapping = () => undefined
+  }
+  mappings.set(transform, mapping)
+  return mapping
+}
+
+function transformPattern(source: string[], destination: string[], pattern: string[]): string {
+  const result: string[] = []
+  for (const token of destination) {
+    const position = findWildcard(source, token)
+    if (token === '>') {
+      const rest = pattern.slice(source.length - 1)
+      result.push(...(rest.length > 0 ? rest : ['>']))
+    } else if (position !== undefined) {
+      const matched = pattern[position] ?? '>'
+      result.push(matched === '>' ? '*' : matched)
+    } else if (ONE_TOKEN.test(token)) {
+      result.push('*')
+    } else if (token.startsWith('{{')) {
+      // The other functions create any number of tokens.
+      return [...result, '>'].join('.')
+    } else {
+      result.push(token)
+    }
+  }
+  return result.join('.')
+}
+
+/** The position in the source of the wildcard that a token of the destination repeats, if it is such a token. */
+function findWildcard(source: string[], token: string): number | undefined {
+  const [, short, long] = WILDCARD.exec(token) ?? []
+  const positions = source.flatMap((part, i) => (part === '*' ? [i] : []))
+  return positions[Number(short ?? long) - 1]
+}
+
+/**
+ * Finds the subject that a transform turns into the given one.
+ *
+ * @returns undefined if there is none, or if the transform drops or splits one of its tokens
+ */
+export function reverseTransform(transform: Transform, subject: string): string | undefined {
+  if (!transform.dest) return applyTransform(transform, subject)
+  const source = (transform.src || '>').split('.')
+  const tokens = subject.split('.')
+
+  const original = [...source]
+  for (const [i, token] of transform.dest.split('.').entries()) {
+    const position = findWildcard(source, token)
+    if (token === '>') original.splice(-1, 1, ...tokens.slice(i))
+    else if (position !== undefined) original[position] = tokens[i] ?? '*'
+  }
+
+  const found = original.join('.')
+  return !hasWildcard(found) && applyTransform(transform, found) === subject ? found : undefined
+}
