@@ -1,6 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {type Letter, messageKey} from '../../lib/dead-letters/letters.ts'
-import {type Found, isStored, type Origin} from '../../lib/dead-letters/messages.ts'
+import {type Found, isStored} from '../../lib/dead-letters/messages.ts'
+import type {Origin} from '../../lib/dead-letters/origin.ts'
 import {stoppedAfter} from '../../lib/dead-letters/problems.ts'
 import {checkAgain, GRACE_MS, removeMessages, type Target} from '../../lib/dead-letters/remove.ts'
 import {changeFlags, idArg, needSelection, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
@@ -11,7 +12,7 @@ import {checkDeletable} from '../../lib/jetstream/remove.ts'
 import {counted} from '../../lib/output/human.ts'
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
-type Item = {letter: Letter; origin?: Origin}
+type Item = {letter: Letter; origin?: Origin; held?: Target}
 
 export default class DeadLettersDrop extends NatsCommand {
   static override summary = 'Delete dead letters without publishing their messages'
@@ -43,10 +44,10 @@ export default class DeadLettersDrop extends NatsCommand {
     const items: Item[] = []
     let stuck = 0
     for await (const found of read()) {
-      const {letter, origin} = found
+      const {letter, origin, held} = found
       if (flags.messages) checkReachable(found)
       else if (origin?.config.retention === 'workqueue') stuck++
-      items.push({letter, origin: flags.messages ? origin : undefined})
+      items.push({letter, origin: flags.messages ? origin : undefined, held})
     }
     const origins = new Set(items.flatMap(({origin}) => origin ?? []))
     checkDeletable([...stores, ...origins].map(({config}) => config))
@@ -97,8 +98,10 @@ const lettersOf = (api: JetStreamApi, items: Item[]): Target[] =>
 /** The messages to delete. Each is returned once, although several consumers may have given up on it. */
 function messagesOf(items: Item[]): Target[] {
   const messages = new Map<string, Target>()
-  for (const {letter, origin} of items)
-    if (origin) messages.set(messageKey(letter), {api: origin.api, stream: letter.stream, sequence: letter.sequence})
+  for (const {letter, origin, held} of items) {
+    const {stream, sequence} = letter
+    if (origin) messages.set(messageKey(letter), held ?? {api: origin.api, stream, sequence})
+  }
   return [...messages.values()]
 }
 

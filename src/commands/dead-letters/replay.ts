@@ -1,12 +1,32 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {isStored} from '../../lib/dead-letters/messages.ts'
-import {type Copy, checkTargets, planCopies} from '../../lib/dead-letters/plan.ts'
+import {HELD_STREAM} from '../../lib/dead-letters/held.ts'
 import {countEach, stoppedAfter} from '../../lib/dead-letters/problems.ts'
 import {checkAgain, GRACE_MS} from '../../lib/dead-letters/remove.ts'
-import {publishCopies, type Replayed} from '../../lib/dead-letters/replay.ts'
-import {changeFlags, idArg, needSelection, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
-import {CliError, ExitCode} from '../../lib/errors.ts'
+import {type Missing, type Original, readOriginals} from '../../lib/dead-letters/replay/originals.ts'
+import {checkAsConfirmed, type Plan, planReplay} from '../../lib/dead-letters/replay/plan.ts'
+import {performReplay, type Replayed} from '../../lib/dead-letters/replay/publish.ts'
+import {
+  checkComplete,
+  describeLoss,
+  describeOriginals,
+  describeOthers,
+  describePlan,
+  describeUnresolved,
+  listProblems,
+  listRefused,
+  toResult,
+  warnOfLeftovers,
+} from '../../lib/dead-letters/replay/report.ts'
+import {
+  changeFlags,
+  idArg,
+  needSelection,
+  type Selected,
+  selectionFlags,
+  selector,
+} from '../../lib/dead-letters/select.ts'
 import {examples, text} from '../../lib/flags.ts'
+import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {checkDeletable} from '../../lib/jetstream/remove.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
 import {counted} from '../../lib/output/human.ts'
@@ -14,11 +34,11 @@ import {counted} from '../../lib/output/human.ts'
 export default class DeadLettersReplay extends NatsCommand {
   static override summary = 'Publish messages again that consumers gave up on'
   static override description =
-    `Publishes each message to its subject, with its headers and a new Nats-Msg-Id, and removes its dead letters when a stream has stored it. All consumers of the subject receive it, not only the one that gave up.
+    `Publishes each message to its subject, with its headers and a new Nats-Msg-Id, reads the copy back, and then removes its dead letters. Headers that instruct the server, such as Nats-TTL, are omitted. All consumers of the subject receive the copy, not only the one that gave up: the question and --dry-run name them, and the older messages that limits delete.
 
-Work queues and interest streams would keep the original forever, so it is deleted. With --to, interest streams keep it for their other consumers.
+Work queues and interest streams would keep the original forever, so it is deleted. With --to, interest streams keep it for their other consumers. If the copy only fits without the original, the stream DEAD_LETTERS_HELD keeps the message in between.
 
-Messages that are no longer stored are skipped, and the exit code is 9.`
+Nothing is published if a stream would drop a copy, or delete unprocessed messages for it. Messages that are no longer stored, or for which a stream has no room, are skipped, and the exit code is 9.`
   static override examples = examples(
     '12 13 --force',
     '--stream ORDERS --since 2h --dry-run',
@@ -40,75 +60,77 @@ Messages that are no longer stored are skipped, and the exit code is 9.`
     if (to !== undefined) checkSubject(to, '--to')
     const {decoder} = await this.printing({decode, schema}, 'stored')
     const select = selector(selection, decoder, this.warn)
+
     const api = await this.jetstream()
-    const {stores, all, read} = await select(api)
-    checkDeletable(stores.map(({config}) => config))
-    const {copies: planned, missing} = await planCopies(read(), all, to)
-    await checkTargets(api, planned, to)
-    const result = {planned: planned.length, published: 0, skipped: missing.size}
-    if (planned.length + missing.size === 0) {
+    const selected = await select(api)
+    const hasStores = selected.stores.length > 1
+    checkDeletable(selected.stores.map(({config}) => config))
+    const {originals, missing} = await readOriginals(selected.read())
+    let plan = await planReplay(api, originals, {all: selected.all, to, warn: this.warn})
+    if (originals.length + missing.length === 0) {
+      const result = toResult(plan, missing)
       this.log('No dead letters')
       decoder?.finish(result)
       return result
     }
 
-    for (const [problem, count] of countEach(missing.values()))
-      this.notice(`Skipping ${counted(count, 'message')}: ${problem}`)
-    const plan = describe(planned, to)
-    if (flags['dry-run']) return this.preview(`publish ${plan}`, result, planned.length > 0)
-    let copies = planned
-    if (planned.length > 0) {
-      await this.confirm(`Publish ${plan}?`, flags)
-      const exists = await checkAgain(api, new Set(planned.map(({origin}) => origin)), stores)
-      copies = planned.filter(({letters}) => letters.some(exists))
-      const resolved = planned.length - copies.length
-      if (resolved > 0) this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
-    }
+    this.announcePlan(plan, missing, hasStores)
+    const isChange = plan.copies.length + plan.earlier.length > 0
+    if (flags['dry-run']) return this.preview(`publish ${describePlan(plan, to)}`, toResult(plan, missing), isChange)
+    if (isChange) await this.confirm(`Publish ${describePlan(plan, to)}?`, flags)
+    if (flags.force) this.announceEffects(plan, to)
+    else if (isChange) plan = await this.planAgain(api, plan, originals, selected, to)
 
     this.grace = GRACE_MS
-    const {interrupt, warn} = this
-    const replayed = await publishCopies(api, copies, {warn, interrupt})
-    const reported = this.report(replayed, copies.length, [...missing.values()], {
-      ...result,
-      published: replayed.published,
-    })
-    decoder?.finish(reported)
-    return reported
-  }
-
-  /**
-   * @param planned how many messages were to be published
-   * @param missing why others cannot be published
-   * @throws CliError if something is left to do
-   */
-  private report<R extends object>(replayed: Replayed, planned: number, missing: string[], result: R): R {
-    const {published, refused, kept, stopped} = replayed
-    for (const [problem, count] of countEach(refused))
-      this.warn(`${counted(count, 'message')} not published: ${problem}`)
-    for (const [problem, count] of countEach(kept))
-      this.warn(`${counted(count, 'published message')} not removed from the dead letters: ${problem}`)
-    if (stopped) throw stoppedAfter([{done: published, planned, noun: 'message'}], stopped, result)
-
-    this.notice(`Published ${counted(published, 'message')} again`)
-    const left = planned - published + missing.length
-    const exitCode = ExitCode.Partial
-    if (kept.length > 0) throw new CliError('some dead letters remain', {exitCode, hint: DROP_PUBLISHED, result})
-    const hint = missing.every(isStored) ? TRY_AGAIN : DROP_MISSING
-    if (left > 0) throw new CliError(`${counted(left, 'message')} not published`, {exitCode, hint, result})
+    const replayed = await performReplay(api, plan, {warn: this.warn, interrupt: this.interrupt})
+    const result = toResult(plan, missing, replayed)
+    this.report(plan, replayed, hasStores, result)
+    checkComplete(plan, replayed, missing, result)
+    decoder?.finish(result)
     return result
   }
-}
 
-const DROP_PUBLISHED = 'their messages were published: delete these dead letters before the next replay'
-const DROP_MISSING = "delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
-const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
+  private announcePlan(plan: Plan, missing: Missing[], hasStores: boolean): void {
+    for (const [problem, count] of countEach(listProblems(missing))) {
+      this.notice(`Skipping ${counted(count, 'message')}: ${problem}`)
+    }
+    if (plan.earlier.length > 0)
+      this.notice(`Skipping ${counted(plan.earlier.length, 'message')}: published by an earlier run`)
+    for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) this.warn(line)
+    if (plan.inTheWay.length > 0) {
+      this.notice(
+        `To make room for the copies, ${describeOriginals(plan.inTheWay)} must move to stream ${HELD_STREAM} first`,
+      )
+    }
+  }
 
-/** `12 messages again to orders.retry, and delete 3 originals from ORDERS` */
-function describe(copies: Copy[], to: string | undefined): string {
-  const moved = copies.filter(({moves}) => moves)
-  const streams = new Set(moved.map(({origin}) => origin.config.name))
-  const target = to === undefined ? '' : ` to ${to}`
-  const deletion =
-    moved.length > 0 ? `, and delete ${counted(moved.length, 'original')} from ${[...streams].join(', ')}` : ''
-  return `${counted(copies.length, 'message')} again${target}${deletion}`
+  /** Says what the question would have said. */
+  private announceEffects(plan: Plan, to: string | undefined): void {
+    if (plan.others.length > 0 && to === undefined) this.notice(`The copies are ${describeOthers(plan, to)}`)
+    for (const loss of plan.losses) this.warn(`WARNING: publishing deletes ${describeLoss(loss)}`)
+  }
+
+  /** Other commands and clients go on while the user reads the question. */
+  private async planAgain(api: JetStreamApi, confirmed: Plan, originals: Original[], selected: Selected, to?: string) {
+    const exists = await checkAgain(api, new Set(originals.map(({origin}) => origin)), selected.stores)
+    const left = originals.filter(({letters}) => letters.some(exists))
+    const resolved = originals.length - left.length
+    if (resolved > 0) this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
+
+    // The first plan has printed the warnings.
+    const plan = await planReplay(api, left, {all: selected.all.filter(exists), to, warn: () => {}})
+    checkAsConfirmed(confirmed, plan)
+    return plan
+  }
+
+  /** @throws CliError if the replay has stopped half-way */
+  private report(plan: Plan, replayed: Replayed, hasStores: boolean, result: object): void {
+    const {published, deleted, unresolved, stopped} = replayed
+    for (const line of describeUnresolved(unresolved, hasStores)) this.warn(line)
+    warnOfLeftovers(replayed, this.warn)
+
+    if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
+    if (deleted.size > 0) this.notice(`Deleted ${describeOriginals([...deleted])}`)
+    if (stopped) throw stoppedAfter([{done: published, planned: plan.copies.length, noun: 'message'}], stopped, result)
+  }
 }

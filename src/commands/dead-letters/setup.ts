@@ -1,22 +1,33 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {shellWord} from '../../lib/connection/context/context.ts'
+import {CliError, ExitCode} from '../../lib/errors.ts'
 import {count, durationLimit, examples, sizeLimit, withFallbacks} from '../../lib/flags.ts'
+import {ApiError} from '../../lib/jetstream/api.ts'
 import {newStream} from '../../lib/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/jetstream/dead-letter-streams.ts'
-import {DEAD_LETTER_SUBJECTS} from '../../lib/jetstream/dead-letters.ts'
+import {
+  DEAD_LETTER_SUBJECTS,
+  DEFAULT_STORE,
+  findMissingSubjects,
+  findStoreDefect,
+  OF_CONSUMERS,
+} from '../../lib/jetstream/dead-letters.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {covers} from '../../lib/message/subject.ts'
+import {counted} from '../../lib/output/human.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20
+/** "replicas > 1 not supported in non-clustered mode" */
+const NOT_CLUSTERED = 10074
 
 export default class DeadLettersSetup extends NatsCommand {
   static override summary = 'Create the stream that keeps dead letters'
   static override description =
     `Creates the stream DEAD_LETTERS. It stores the advisories that servers publish when a consumer gives up on a message, from now on. The messages themselves stay in their streams.
 
-Any other stream with the same subjects works as well, for example one in a file for \`nats apply\`. If there is one, nothing is changed.`
+Any other stream with the same subjects works as well, for example one in a file for \`nats apply\`. If there is one, nothing is changed. It is an error if that stream would lose dead letters, for example with interest retention.`
   static override examples = examples('', '--max-age 90d --max-bytes 1GiB')
   static override flags = withFallbacks(
     {
@@ -30,29 +41,58 @@ Any other stream with the same subjects works as well, for example one in a file
   async run() {
     const {flags} = await this.parse(DeadLettersSetup)
     const api = await this.jetstream()
-    const [existing, ...others] = await deadLetterStreams(api)
+    const stores = await deadLetterStreams(api)
+    const [existing] = stores
     if (existing) {
-      const {name} = existing.config
-      this.log(`Stream ${name} keeps dead letters already, and was not changed`)
-      const kept = [existing, ...others].flatMap(({config}) => config.subjects ?? [])
-      const missing = DEAD_LETTER_SUBJECTS.filter((all) => !kept.some((subject) => covers(subject, all)))
+      for (const store of stores) checkStore(store)
+      this.log(`Stream ${existing.config.name} keeps dead letters already, and was not changed`)
+      const missing = findMissingSubjects(stores)
       if (missing.length > 0)
         this.notice(`It does not keep all of them. To change that: ${editLine(existing, missing)}`)
+      for (const {config} of stores) {
+        if (config.deny_delete)
+          this.warn(`${config.name} does not allow deleting messages: replay and drop cannot work`)
+      }
       return existing
     }
-    const isCluster = !api.isForeign && Boolean(api.connection.info?.cluster)
 
-    const info = await createStream(api, {
-      ...newStream('DEAD_LETTERS'),
-      description: 'Messages that consumers gave up on',
-      subjects: DEAD_LETTER_SUBJECTS,
-      max_age: flags['max-age'] ?? MONTH,
-      max_bytes: flags['max-bytes'] ?? SIZE,
-      num_replicas: flags.replicas ?? (isCluster ? 3 : 1),
+    const create = (replicas: number) =>
+      createStream(api, {
+        ...newStream(DEFAULT_STORE),
+        description: 'Messages that consumers gave up on',
+        subjects: DEAD_LETTER_SUBJECTS,
+        max_age: flags['max-age'] ?? MONTH,
+        max_bytes: flags['max-bytes'] ?? SIZE,
+        num_replicas: replicas,
+      })
+    const hasClusterName = !api.isForeign && Boolean(api.connection.info?.cluster)
+    const info = await create(flags.replicas ?? (hasClusterName ? 3 : 1)).catch((error) => {
+      // A single leaf node has a cluster name, too.
+      if (flags.replicas === undefined && error instanceof ApiError && error.errCode === NOT_CLUSTERED) return create(1)
+      throw error
     })
 
     this.log(`Stream ${info.config.name} was created`)
     return info
+  }
+}
+
+/** @throws CliError (8) if a stream has the subjects of dead letters, but loses them unnoticed */
+function checkStore(store: StreamInfo): void {
+  const {name, max_msgs_per_subject: perConsumer = -1} = store.config
+  const exitCode = ExitCode.Conflict
+  const defect = findStoreDefect(store)
+  if (defect) {
+    throw new CliError(`stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`, {
+      exitCode,
+      hint: `change that, or free the subjects below ${OF_CONSUMERS} and run setup again: only one stream can have them`,
+    })
+  }
+  if (perConsumer > 0) {
+    throw new CliError(`stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`, {
+      exitCode,
+      hint: `remove the limit: nats stream edit ${shellWord(name)} --max-msgs-per-subject=-1`,
+    })
   }
 }
 

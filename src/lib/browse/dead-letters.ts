@@ -5,7 +5,7 @@ import {readMessages} from '../dead-letters/messages.ts'
 import {type LetterSummary, summaryOf} from '../dead-letters/record.ts'
 import {reasonOf} from '../dead-letters/render.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {streamInfo} from '../jetstream/streams.ts'
+import {readStore} from '../jetstream/dead-letter-streams.ts'
 import {localTime, number} from '../output/human.ts'
 import {completeList, type Source} from './list.ts'
 import {MessageView} from './messages.ts'
@@ -21,7 +21,7 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
     empty: 'There are no dead letters.',
     orders: {newest: ({id}) => id, stream: undefined},
     name: ({stream, consumer, id}) => `${stream} ${consumer} ${id}`,
-    read: async () => readLetters(api, [await streamInfo(api, store)], warn),
+    read: async () => readLetters(api, [await readStore(api, store)], warn),
     async complete(letters) {
       const found = new Map<Letter, LetterSummary>()
       for await (const one of readMessages(api, letters, warn)) found.set(one.letter, summaryOf(one))

@@ -1,11 +1,11 @@
-import {NotFoundError} from '../errors.ts'
+import {CliError, NotFoundError} from '../errors.ts'
 import type {Integer} from '../integers.ts'
 import {type JetStreamApi, tryJson} from '../jetstream/api.ts'
-import {deadLetterStreams} from '../jetstream/dead-letter-streams.ts'
-import {DEAD_LETTER_SUBJECTS, LIMIT_REACHED} from '../jetstream/dead-letters.ts'
+import {deadLetterStreams, readStore} from '../jetstream/dead-letter-streams.ts'
+import {DEAD_LETTER_SUBJECTS, findStoreDefect, LIMIT_REACHED} from '../jetstream/dead-letters.ts'
 import {isName} from '../jetstream/name.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
+import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted} from '../output/human.ts'
 import {conform, integers, texts} from '../system/conform.ts'
 import type {Receiver} from '../wire/receiver.ts'
@@ -35,12 +35,21 @@ export type Warn = (text: string) => void
  * Finds the streams with dead letters.
  *
  * @param name use only this stream
- * @throws NotFoundError if there is none
+ * @throws NotFoundError if there is none; CliError if one cannot be reached, or is empty because it keeps no letters
  */
-export async function findStores(api: JetStreamApi, name?: string): Promise<StreamInfo[]> {
-  const stores = name === undefined ? await deadLetterStreams(api) : [await streamInfo(api, name)]
-  if (stores.length > 0) return stores
-  throw new NotFoundError('no stream keeps dead letters', 'create one: nats dead-letters setup')
+export async function findStores(api: JetStreamApi, name: string | undefined, warn: Warn): Promise<StreamInfo[]> {
+  const stores = name === undefined ? await deadLetterStreams(api) : [await readStore(api, name)]
+  if (stores.length === 0)
+    throw new NotFoundError('no stream keeps dead letters', 'create one: nats dead-letters setup')
+
+  for (const store of stores) {
+    const defect = findStoreDefect(store)
+    if (!defect) continue
+    const problem = `${store.config.name} does not keep dead letters: ${defect}`
+    if (stores.some(({state}) => state.messages > 0)) warn(problem)
+    else throw new CliError(`stream ${problem}`, {hint: '`nats dead-letters setup` says what to change'})
+  }
+  return stores
 }
 
 /** Reads all dead letters, the oldest first. */
@@ -87,13 +96,3 @@ function toLetter(store: string, id: Integer, subject: string, body: Buffer): Le
 
 /** Identifies the message of a letter. Several consumers can give up on the same one. */
 export const messageKey = ({domain = '', stream, sequence}: Letter): string => `${domain} ${stream} ${sequence}`
-
-export function groupLetters(letters: Letter[], keyOf: (letter: Letter) => string): Map<string, Letter[]> {
-  const groups = new Map<string, Letter[]>()
-  for (const letter of letters) {
-    const group = groups.get(keyOf(letter))
-    if (group) group.push(letter)
-    else groups.set(keyOf(letter), [letter])
-  }
-  return groups
-}

@@ -1,14 +1,17 @@
 import {mapConcurrently} from '../concurrent.ts'
 import {CliError} from '../errors.ts'
 import {compareIntegers, type Integer, minus} from '../integers.ts'
-import {domainIn, isNotFound, JetStreamApi} from '../jetstream/api.ts'
+import {isNotFound, type JetStreamApi} from '../jetstream/api.ts'
 import {toReceived} from '../jetstream/read/direct-message.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import {type StreamConfig, streamInfo} from '../jetstream/streams.ts'
 import {type Stored, toStored} from '../stream/messages.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {groupLetters, type Letter, type Warn} from './letters.ts'
+import {groupBy} from './group.ts'
+import {HeldMessages} from './held.ts'
+import type {Letter, Warn} from './letters.ts'
+import {findDomain, findOrigin, type Origin} from './origin.ts'
+import type {Target} from './remove.ts'
 
 /**
  * Maximum number of concurrent requests for information about streams. A request for a stream without a leader lasts
@@ -21,40 +24,37 @@ const MAX_BYTES = 32 * 1024 * 1024
 const DENSITY = 10
 /** How many separate requests are sent at the same time. */
 const REQUESTS = 100
-/**
- * A message that was stored this much (ms) later than the report is not the reported one: the stream was created again.
- * A smaller difference can be due to the clocks of the servers.
- */
-const CLOCK_MS = 1000
+/** By how much (ms) the clocks of servers may differ. */
+export const CLOCK_MS = 1000
 
 const GONE = 'no longer stored'
 const DELETED = 'stream deleted'
+const REPLACED = 'stream restored or created again'
 
-/** The stream with the message of a letter. */
-export type Origin = {api: JetStreamApi; config: StreamConfig; created?: string}
-
-/** A letter with its message, or the reason why that cannot be read. */
+/** A letter with its message, or the reason why that cannot be read. `held` is where a replay has put the message. */
 export type Found = {letter: Letter} & (
-  | {origin: Origin; message: Stored; problem?: undefined}
-  | {origin?: undefined; message?: undefined; problem: string}
+  | {origin: Origin; message: Stored; held?: Target; problem?: undefined}
+  | {origin?: undefined; message?: undefined; held?: undefined; problem: string}
 )
 
 /** Whether a message may still be stored. Other problems, such as a stream without a leader, are temporary. */
-export const isStored = (problem: string | undefined): boolean => problem !== GONE && problem !== DELETED
+export const isStored = (problem: string | undefined): boolean =>
+  problem !== GONE && problem !== DELETED && problem !== REPLACED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
 export async function* readMessages(api: JetStreamApi, letters: Letter[], warn: Warn): AsyncGenerator<Found> {
-  const groups = [...groupLetters(letters, ({domain, stream}) => `${domain} ${stream}`).values()]
-  const origins = await mapConcurrently(groups, STREAMS, ([letter]) => orProblem(() => findOrigin(api, letter!)))
-  for (const [i, group] of groups.entries()) {
-    const origin = origins[i]!
-    let rest = group.sort((a, b) => compareIntegers(a.sequence, b.sequence))
-    while (rest.length > 0) {
-      const read = typeof origin === 'string' ? origin : await orProblem(() => readNext(origin, rest, warn))
-      const isRead = ({sequence}: Letter) => typeof read === 'string' || sequence <= read.until
-      for (const letter of rest.filter(isRead)) yield foundOf(letter, origin, read)
-      rest = rest.filter((letter) => !isRead(letter))
-    }
+  if (letters.length === 0) return
+  const ours = await findDomain(api)
+  const held = new HeldMessages(api, ours)
+  const groups = groupBy(letters, ({domain, stream}) => `${domain} ${stream}`)
+  const streams = await mapConcurrently([...groups.values()], STREAMS, async (group) => ({
+    group: group.sort((a, b) => compareIntegers(a.sequence, b.sequence)),
+    origin: await orProblem(() => findOrigin(api, ours, group[0])),
+  }))
+
+  for (const {group, origin} of streams) {
+    if (typeof origin === 'string') yield* group.map((letter) => ({letter, problem: origin}))
+    else yield* readStream(origin, group, held, warn)
   }
 }
 
@@ -68,56 +68,82 @@ async function orProblem<T>(work: () => Promise<T>): Promise<T | string> {
   }
 }
 
-/** Finds the stream of a letter, which can be in another JetStream domain. */
-async function findOrigin(api: JetStreamApi, {stream, domain}: Letter): Promise<Origin> {
-  const {connection, timeout, prefix} = api
-  const ours = domainIn(prefix) ?? (connection.info as {domain?: string} | undefined)?.domain
-  const own = domain === undefined || domain === ours ? api : new JetStreamApi(connection, {domain, timeout})
-  const {config, created} = await streamInfo(own, stream)
-  return {api: own, config, created}
+/** @param letters sorted by sequence */
+async function* readStream(origin: Origin, letters: Letter[], held: HeldMessages, warn: Warn): AsyncGenerator<Found> {
+  const bySequence = groupBy(letters, ({sequence}) => sequence)
+  const sequences = [...bySequence.keys()]
+  let problem: string | undefined
+  for (let next = 0; next < sequences.length; ) {
+    const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, warn)))
+    // Further requests would fail in the same way, each after the timeout.
+    if (typeof read === 'string') problem = read
+
+    const count = typeof read === 'string' ? sequences.length - next : read.count
+    const part = sequences.slice(next, next + count).flatMap((sequence) => bySequence.get(sequence) ?? [])
+    next += count
+    if (typeof read === 'string') yield* part.map((letter) => ({letter, problem: read}))
+    else yield* await mapConcurrently(part, REQUESTS, (letter) => findMessage(letter, origin, read, held))
+  }
 }
 
-/** Messages by their sequence. All wanted messages up to `until` were read. */
-type Read = {messages: Map<Integer, Stored>; until: Integer}
+async function findMessage(letter: Letter, origin: Origin, {messages}: Read, held: HeldMessages): Promise<Found> {
+  const message = messages.get(letter.sequence)
+  if (message) return matchMessage(letter, origin, message)
+  if (origin.config.retention === 'limits') return {letter, problem: GONE}
 
-function foundOf(letter: Letter, origin: Origin | string, read: Read | string): Found {
-  if (typeof origin === 'string') return {letter, problem: origin}
-  if (typeof read === 'string') return {letter, problem: read}
-  const message = read.messages.get(letter.sequence)
-  // The stream may have been deleted and created again.
-  const isOther = message && message.time > Date.parse(letter.given_up) + CLOCK_MS
-  return message && !isOther ? {letter, origin, message} : {letter, problem: GONE}
+  const found = await orProblem(() => held.read(letter, origin))
+  if (typeof found === 'string') return {letter, problem: found}
+  return found ? matchMessage(letter, origin, found.message, found.place) : {letter, problem: GONE}
 }
 
-/** Reads the messages of some letters at the beginning of the list, which is sorted by sequence. */
-function readNext(origin: Origin, letters: Letter[], warn: Warn): Promise<Read> {
-  const sequences = [...new Set(letters.map(({sequence}) => sequence))]
-  const isDense = minus(sequences.at(-1)!, sequences[0]!) < DENSITY * sequences.length
-  // Work queues can only be read with separate requests.
-  return isDense && origin.config.retention !== 'workqueue'
-    ? readInOneGo(origin, sequences, warn)
-    : readEach(origin, sequences.slice(0, REQUESTS))
+/** A stream that was created again uses the same sequences for other messages. */
+function matchMessage(letter: Letter, origin: Origin, message: Stored, held?: Target): Found {
+  const givenUp = Date.parse(letter.given_up)
+  // Mirrors and restored streams have messages that are older than the stream.
+  if (Date.parse(origin.created ?? '') > givenUp) return {letter, problem: message.time > givenUp ? GONE : REPLACED}
+  // A stream in memory starts again with its server, but keeps its time of creation.
+  if (message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
+  return {letter, origin, message, held}
 }
 
-async function readInOneGo({api, config}: Origin, sequences: Integer[], warn: Warn): Promise<Read> {
-  const wanted = new Set(sequences)
+/** Messages by their sequence, and how many of the wanted sequences were read. */
+type Read = {messages: Map<Integer, Stored>; count: number}
+
+/** Reads some messages, beginning with the one whose sequence is at `start` in the list. */
+function readNext(origin: Origin, sequences: Integer[], start: number, warn: Warn): Promise<Read> {
+  const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
+  const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
+  // Work queues allow no other consumer, and with old servers it would delete messages of an interest stream.
+  return isDense && origin.config.retention === 'limits'
+    ? readInOneGo(origin, sequences, start, range, warn)
+    : readEach(origin, sequences.slice(start, start + REQUESTS))
+}
+
+async function readInOneGo(
+  {api, config}: Origin,
+  sequences: Integer[],
+  start: number,
+  {from, to}: {from: Integer; to: Integer},
+  warn: Warn,
+): Promise<Read> {
   const messages = new Map<Integer, Stored>()
-  let until = sequences.at(-1)!
+  let next = start
   let bytes = 0
   const message: Receiver['message'] = (frame, delivered) => {
-    if (!wanted.has(delivered.sequence)) return false
+    while ((sequences[next] ?? Infinity) < delivered.sequence) next++
+    if (sequences[next] !== delivered.sequence) return false
+    next++
+
     const stored = toStored(frame, delivered)
     // The network buffer is reused.
     stored.message.data = Buffer.from(stored.message.data)
     messages.set(stored.sequence, stored)
     bytes += stored.message.data.length
-    if (bytes < MAX_BYTES) return false
-    until = stored.sequence
-    return true
+    return bytes >= MAX_BYTES
   }
-  const slice = {stream: config.name, subjects: [], start: {sequence: sequences[0]!}, end: until}
-  await readSlice(api, slice, {message}, {warn})
-  return {messages, until}
+
+  await readSlice(api, {stream: config.name, subjects: [], start: {sequence: from}, end: to}, {message}, {warn})
+  return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
 }
 
 async function readEach({api, config}: Origin, sequences: Integer[]): Promise<Read> {
@@ -127,5 +153,5 @@ async function readEach({api, config}: Origin, sequences: Integer[]): Promise<Re
     if (stored) messages.set(seq, toStored(...toReceived(stored)))
   }
   await Promise.all(sequences.map(read))
-  return {messages, until: sequences.at(-1)!}
+  return {messages, count: sequences.length}
 }

@@ -1,4 +1,5 @@
 import {CliError, describeError, ExitCode} from '../errors.ts'
+import {compareIntegers, type Integer, plus} from '../integers.ts'
 import {counted, number} from '../output/human.ts'
 import {Interrupted} from '../signals.ts'
 
@@ -7,6 +8,24 @@ export function countEach(problems: Iterable<string>): Map<string, number> {
   const counts = new Map<string, number>()
   for (const problem of problems) counts.set(problem, (counts.get(problem) ?? 0) + 1)
   return counts
+}
+
+/** Creates the error of a replay that cannot be planned. @param hint the way out */
+export const refuse = (reason: string, hint: string): CliError =>
+  new CliError(`${reason}: nothing was published`, {hint})
+
+/** Shorter series of numbers are written out, so that they can be copied into a command. */
+const MIN_RANGE = 20
+
+/** `1 2 3 7 10-500` */
+export function listNumbers(numbers: Integer[]): string {
+  const series: Integer[][] = []
+  for (const number of numbers.toSorted(compareIntegers)) {
+    const last = series.at(-1)
+    if (last && last.at(-1) === plus(number, -1)) last.push(number)
+    else series.push([number])
+  }
+  return series.map((one) => (one.length < MIN_RANGE ? one.join(' ') : `${one[0]}-${one.at(-1)}`)).join(' ')
 }
 
 /** How much of the work is done. */

@@ -1,11 +1,11 @@
 import {forEachConcurrently} from '../concurrent.ts'
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode, isDenied} from '../errors.ts'
 import type {Integer} from '../integers.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
 import {type Letter, readLetters} from './letters.ts'
-import type {Origin} from './messages.ts'
+import type {Origin} from './origin.ts'
 
 const CONCURRENCY = 500
 /** How long (ms) requests may take to complete after an interrupt, so that the command can report what it did. */
@@ -49,6 +49,19 @@ export async function removeMessage({api, stream, sequence: seq}: Target): Promi
     await api.request(`STREAM.MSG.DELETE.${stream}`, {seq, no_erase: true})
   } catch (error) {
     if (!(error instanceof ApiError) || (await getMessage(api, stream, {seq}))) throw error
+  }
+}
+
+/**
+ * Finds out whether the user may delete messages of a stream. No message has the sequence 0.
+ *
+ * @throws CliError (4) if not
+ */
+export async function checkMayRemove(api: JetStreamApi, stream: string): Promise<void> {
+  try {
+    await removeMessage({api, stream, sequence: 0})
+  } catch (error) {
+    if (isDenied(error) || !(error instanceof ApiError)) throw error
   }
 }
 

@@ -79,7 +79,7 @@ export function selector(
   const matches = messageFilter({subject, expression}, decoder, warn)
 
   return async (api: JetStreamApi): Promise<Selected> => {
-    const stores = await findStores(api, store)
+    const stores = await findStores(api, store, warn)
     if (ids.length > 0 && stores.length > 1)
       throw new UsageError(
         `IDs are not unique, because ${stores.length} streams keep dead letters`,

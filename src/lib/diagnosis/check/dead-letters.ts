@@ -1,9 +1,10 @@
 import {text} from '../../flags.ts'
 import {type Integer, plus} from '../../integers.ts'
 import {deadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
-import {DEAD_LETTER_SUBJECTS} from '../../jetstream/dead-letters.ts'
+import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../jetstream/dead-letters.ts'
 import {checkName} from '../../jetstream/name.ts'
-import {streamSubjects} from '../../jetstream/streams.ts'
+import {type StreamInfo, streamSubjects} from '../../jetstream/streams.ts'
+import {overlap} from '../../message/subject.ts'
 import {counted} from '../../output/human.ts'
 import {alertFlags, compare, countLimit, demand, limitsOf} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
@@ -24,18 +25,18 @@ export const deadLetters = defineCheck({
     return ready(item, async (target) => {
       const api = await target.jetstream()
       const stores = await deadLetterStreams(api)
-      if (stores.length === 0)
-        return {
-          statuses: [demand(false, 'no stream keeps dead letters: create it with nats dead-letters setup')],
-          measures: [],
-        }
+      const filters = DEAD_LETTER_SUBJECTS.map((all) => all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`))
+      const problem = findProblem(stores, filters)
+      if (problem) return {statuses: [demand(false, problem)], measures: []}
+
       let count: Integer = 0
-      for (const {config} of stores)
-        for (const subject of DEAD_LETTER_SUBJECTS) {
+      for (const {config} of stores) {
+        for (const filter of filters) {
           // The server counts the messages of each subject, so that no message is read.
-          const filter = subject.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`)
           for (const {messages} of await streamSubjects(api, config.name, filter)) count = plus(count, messages)
         }
+      }
+
       const text = counted(count, 'dead letter')
       const statuses = compare(count, ofLetters, text)
       return {
@@ -45,3 +46,17 @@ export const deadLetters = defineCheck({
     })
   },
 })
+
+/** Why a number of messages in the streams would not be the number of dead letters. */
+function findProblem(stores: StreamInfo[], filters: string[]): string | undefined {
+  const used = stores.filter(({config: {subjects = []}}) =>
+    subjects.some((subject) => filters.some((filter) => overlap(subject, filter))),
+  )
+  if (used.length === 0) return 'no stream keeps dead letters: create it with nats dead-letters setup'
+
+  for (const store of used) {
+    const defect = findStoreDefect(store)
+    if (defect) return `stream ${store.config.name} does not keep dead letters: ${defect}`
+  }
+  return undefined
+}

@@ -2,7 +2,7 @@ import {accountWarnings} from '../../account/info.ts'
 import {shellWord} from '../../connection/context/context.ts'
 import {shownLocation} from '../../connection/location.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
-import {deadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
+import {listDeadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../jetstream/dead-letters.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
 import {type Finding, type Problem, renderFindings, type Severity, worstFirst} from '../../output/findings.ts'
@@ -84,13 +84,15 @@ async function lintStreams(api: JetStreamApi, options: Options & {checks: Accoun
     for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {}))
       findings.push(findingOf('account', {object: 'the account', evidence}, options))
   if (checks.includes('no-dead-letters') && reports.length > 0) {
-    const stores = await deadLetterStreams(api)
+    const {stores, unreachable} = await listDeadLetterStreams(api)
     const evidence = unrecorded(
       reports,
       stores.map(({config}) => config),
     )
     const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
-    if (evidence) findings.push(findingOf('no-dead-letters', {...problem, evidence}, options))
+    // A stream that cannot be reached is reported above, and may keep the dead letters.
+    if (evidence && unreachable.length === 0)
+      findings.push(findingOf('no-dead-letters', {...problem, evidence}, options))
   }
   const texts = silent.map(({object, evidence}) => `${object} ${evidence}`)
   return {report: reportOf(findings, checks, {...seen, servers: 0}), unchecked: [...texts, ...unchecked]}

@@ -1,0 +1,104 @@
+import {forEachConcurrently} from '../../concurrent.ts'
+import {type Integer, plus} from '../../integers.ts'
+import type {PubAck} from '../../jetstream/publish/outcome.ts'
+import {getMessage} from '../../jetstream/read/get.ts'
+import {streamState} from '../../jetstream/read/start.ts'
+import {delay} from '../../timer.ts'
+import {groupBy} from '../group.ts'
+import type {Warn} from '../letters.ts'
+import {Consumers} from './consumers.ts'
+import type {Copy} from './copies.ts'
+import type {Place} from './places.ts'
+import {isCopy, searchStream} from './search.ts'
+
+const CONCURRENCY = 100
+const PAUSE_MS = 50
+
+/** The last sequence of each stream, by its key. */
+export type Ends = Map<string, Integer>
+
+/** Reads where the streams end in which `readBack` may have to search for the copies. */
+export async function readEnds(copies: Copy[]): Promise<Ends> {
+  const places = new Map(copies.flatMap(listSearched).map((place) => [place.key, place]))
+  const ends: Ends = new Map()
+  await forEachConcurrently(places.values(), CONCURRENCY, async ({api, key, stream}) => {
+    ends.set(key, (await streamState(api, stream.config.name)).lastSequence)
+  })
+  return ends
+}
+
+/** The stream that acknowledges a copy, and those that can take it out of there. */
+function listSearched({places}: Copy): Place[] {
+  const searched = new Set([places[0]])
+  for (const {key, stream} of searched) {
+    if (stream.config.retention === 'limits') continue
+    for (const place of places) if (place.source === key) searched.add(place)
+  }
+  return [...searched]
+}
+
+/**
+ * Finds out which acknowledged copies have arrived: streams also acknowledge messages that they drop. Work queues and
+ * interest streams can have deleted a copy already, so it also counts if one of their consumers has received it.
+ *
+ * @param before the ends of the streams before the copies were published
+ * @param planned the consumers at that time
+ */
+export async function readBack(acks: Map<Copy, PubAck>, before: Ends, planned: Consumers, warn: Warn) {
+  const arrived = new Set<Copy>()
+  const open = new Map<Copy, PubAck>()
+  await forEachConcurrently(acks, CONCURRENCY, async ([copy, ack]) => {
+    const [place] = copy.places
+    const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
+    if (stored && isCopy(stored, {copy, place})) arrived.add(copy)
+    // Nothing shows whether the copy of an earlier run was processed or purged.
+    else if (!ack.duplicate || ack.seq > (before.get(place.key) ?? 0)) open.set(copy, ack)
+  })
+
+  const [first] = open.keys()
+  const deadline = performance.now() + (first?.places[0].api.timeout ?? 0)
+  const confirm = (copy: Copy) => {
+    arrived.add(copy)
+    open.delete(copy)
+  }
+  while (open.size > 0 && performance.now() < deadline) {
+    const consumers = {planned, current: await Consumers.read([...open.keys()])}
+    for (const [copy, ack] of open) if (wasReceived(copy, ack, before, consumers)) confirm(copy)
+    for (const copy of await searchNew([...open.keys()], before, warn)) confirm(copy)
+    if (open.size > 0) await delay(PAUSE_MS)
+  }
+  return arrived
+}
+
+/** Whether a consumer has received a copy that is no longer in the stream that has acknowledged it. */
+function wasReceived(copy: Copy, ack: PubAck, before: Ends, consumers: {planned: Consumers; current: Consumers}) {
+  const hasDelivered = (place: Place, sequence: Integer) => {
+    if (place.stream.config.retention === 'limits') return false
+    // A new consumer starts behind messages that it has never seen.
+    const names = consumers.planned.findAll(place).map(({name}) => name)
+    return consumers.current
+      .findAll(place)
+      .some(({name, delivered}) => names.includes(name) && (delivered?.stream_seq ?? 0) >= sequence)
+  }
+
+  const [entry] = copy.places
+  if (ack.stream !== entry.stream.config.name) return false
+  if (hasDelivered(entry, ack.seq)) return true
+
+  // Only a consumer takes a message out of a work queue, and old servers do not show that of a source. The sequence of
+  // the copy in the other stream is not known, only that it follows the earlier end.
+  if (entry.stream.config.retention !== 'workqueue') return false
+  const followers = listSearched(copy).slice(1)
+  return followers.some((place) => hasDelivered(place, plus(before.get(place.key) ?? 0, 1)))
+}
+
+/** Finds copies that have moved to another stream, or that a stream of another domain has acknowledged first. */
+async function searchNew(copies: Copy[], before: Ends, warn: Warn): Promise<Copy[]> {
+  const now = await readEnds(copies)
+  const all = copies.flatMap((copy) => listSearched(copy).map((place) => ({copy, place})))
+  const found: Copy[] = []
+  for (const [key, wanted] of groupBy(all, ({place}) => place.key)) {
+    found.push(...(await searchStream(wanted, {from: plus(before.get(key) ?? 0, 1), to: now.get(key) ?? 0}, warn)))
+  }
+  return found
+}
