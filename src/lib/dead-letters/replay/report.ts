@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
+import {compareIntegers, type Integer} from '../../integers.ts'
 import {counted, shortList} from '../../output/human.ts'
 import {groupBy} from '../group.ts'
 import {HELD_STREAM} from '../held.ts'
@@ -59,7 +59,7 @@ export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): R
       messages: loss.messages,
       estimated: loss.estimated !== undefined,
     })),
-    remaining: [...unread, ...unresolved],
+    remaining: [...unread, ...unresolved].sort((a, b) => compareIntegers(a.id, b.id)),
   }
 }
 
