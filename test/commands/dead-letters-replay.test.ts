@@ -295,6 +295,17 @@ describe.each([
     expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
   })
 
+  test('a copy that a worker has processed is not published again within the duplicate window', async () => {
+    const {addDead, read, countLetters} = fixture
+    await addDead({retention: 'workqueue'}, [{subject: 'w.a', body: '1'}])
+    const [{time}] = await nats.json('dead-letters ls')
+    await client.store([{subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}}])
+    await nats('consumer next W C')
+    await until(async () => (await read('W')).length === 1)
+    expect((await nats(REPLAY)).code).toBe(0)
+    expect([await read('W'), await countLetters()]).toEqual([[], 0])
+  })
+
   test.each(['--all', '--stream W', '--stream ALL'])(
     'a message that failed in a stream and its source is published once: %s',
     async (selection) => {

@@ -41,6 +41,7 @@ export async function planReplay(api: JetStreamApi, originals: Original[], {all,
     api,
     originals.map(({origin}) => origin),
   )
+
   const copies = await planCopies(places, originals, to)
   if (to === undefined) await addOtherLetters(api, places, copies, all, warn)
 

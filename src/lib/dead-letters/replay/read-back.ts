@@ -7,7 +7,7 @@ import {delay} from '../../timer.ts'
 import {groupBy} from '../group.ts'
 import type {Warn} from '../letters.ts'
 import {Consumers} from './consumers.ts'
-import type {Copy} from './copies.ts'
+import {type Copy, originKey} from './copies.ts'
 import type {Place} from './places.ts'
 import {isCopy, searchStream} from './search.ts'
 
@@ -46,13 +46,14 @@ function listSearched({places}: Copy): Place[] {
  */
 export async function readBack(acks: Map<Copy, PubAck>, before: Ends, planned: Consumers, warn: Warn) {
   const arrived = new Set<Copy>()
-  const open = new Map<Copy, PubAck>()
+  const open = new Map<Copy, Absent>()
   await forEachConcurrently(acks, CONCURRENCY, async ([copy, ack]) => {
     const [place] = copy.places
     const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
+    const isNew = !ack.duplicate || ack.seq > (before.get(place.key) ?? 0)
+    const isGone = !stored && ack.stream === place.stream.config.name
     if (stored && isCopy(stored, {copy, place})) arrived.add(copy)
-    // Nothing shows whether the copy of an earlier run was processed or purged.
-    else if (!ack.duplicate || ack.seq > (before.get(place.key) ?? 0)) open.set(copy, ack)
+    else if (isNew || followsOriginal(copy)) open.set(copy, {sequence: ack.seq, isNew, isGone})
   })
 
   const [first] = open.keys()
@@ -63,15 +64,27 @@ export async function readBack(acks: Map<Copy, PubAck>, before: Ends, planned: C
   }
   while (open.size > 0 && performance.now() < deadline) {
     const consumers = {planned, current: await Consumers.read([...open.keys()])}
-    for (const [copy, ack] of open) if (wasReceived(copy, ack, before, consumers)) confirm(copy)
+    for (const [copy, absent] of open) if (wasReceived(copy, absent, before, consumers)) confirm(copy)
     for (const copy of await searchNew([...open.keys()], before, warn)) confirm(copy)
     if (open.size > 0) await delay(PAUSE_MS)
   }
   return arrived
 }
 
+/** An acknowledged copy that is not at its sequence. Unless it `isNew`, an earlier run has published it. */
+type Absent = {sequence: Integer; isNew: boolean; isGone: boolean}
+
+/**
+ * Whether the original is still before the copy, in the same work queue or interest stream. Consumers also skip purged
+ * messages, but a purge or limit that deletes the copy of an earlier run would have deleted such an original, too.
+ */
+function followsOriginal({places: [entry], originals: [original]}: Copy): boolean {
+  const isSame = originKey(original) === entry.key && original.subject === entry.subject
+  return isSame && !original.held && entry.stream.config.retention !== 'limits'
+}
+
 /** Whether a consumer has received a copy that is no longer in the stream that has acknowledged it. */
-function wasReceived(copy: Copy, ack: PubAck, before: Ends, consumers: {planned: Consumers; current: Consumers}) {
+function wasReceived(copy: Copy, absent: Absent, before: Ends, consumers: {planned: Consumers; current: Consumers}) {
   const hasDelivered = (place: Place, sequence: Integer) => {
     if (place.stream.config.retention === 'limits') return false
     // A new consumer starts behind messages that it has never seen.
@@ -82,12 +95,12 @@ function wasReceived(copy: Copy, ack: PubAck, before: Ends, consumers: {planned:
   }
 
   const [entry] = copy.places
-  if (ack.stream !== entry.stream.config.name) return false
-  if (hasDelivered(entry, ack.seq)) return true
+  if (!absent.isGone) return false
+  if (hasDelivered(entry, absent.sequence)) return true
 
   // Only a consumer takes a message out of a work queue, and old servers do not show that of a source. The sequence of
   // the copy in the other stream is not known, only that it follows the earlier end.
-  if (entry.stream.config.retention !== 'workqueue') return false
+  if (!absent.isNew || entry.stream.config.retention !== 'workqueue') return false
   const followers = listSearched(copy).slice(1)
   return followers.some((place) => hasDelivered(place, plus(before.get(place.key) ?? 0, 1)))
 }
