@@ -94,8 +94,9 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     for (const [problem, count] of countEach(listProblems(missing))) {
       this.notice(`Skipping ${counted(count, 'message')}: ${problem}`)
     }
-    if (plan.earlier.length > 0)
+    if (plan.earlier.length > 0) {
       this.notice(`Skipping ${counted(plan.earlier.length, 'message')}: published by an earlier run`)
+    }
     for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) this.warn(line)
     if (plan.inTheWay.length > 0) {
       this.notice(

@@ -59,8 +59,9 @@ export class HeldMessages {
     const {seq} = await publishOne(this.api, {subject, headers, data: message.data})
 
     const stored = await getMessage(this.api, HELD_STREAM, {seq})
-    if (stored?.subject !== subject || Buffer.compare(toMessage(stored).data, message.data) !== 0)
+    if (stored?.subject !== subject || Buffer.compare(toMessage(stored).data, message.data) !== 0) {
       throw new CliError(`stream ${HELD_STREAM} does not keep messages`)
+    }
     return {api: this.api, stream: HELD_STREAM, sequence: seq}
   }
 

@@ -86,7 +86,7 @@ export function refusePartialWildcards(text: string, what: string): string {
 
 export const hasWildcard = (subject: string): boolean => /(^|\.)[*>](\.|$)/.test(subject)
 
-/** A narrow pattern that matches all of the subjects, of which there is at least one. */
+/** A narrow pattern that matches all of the subjects. */
 export function commonPattern(subjects: Iterable<string>): string {
   let common: string[] | undefined
   for (const subject of subjects) {

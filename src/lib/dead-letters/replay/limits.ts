@@ -42,8 +42,9 @@ export async function planRoom(domains: Routes[], copies: Copy[], consumers: Con
   const refused = new Map<Copy, string>()
   for (const copy of copies) {
     const {refusesAt, stream} = listEffects(copy).find((effect) => effect.refusesAt) ?? {}
-    if (refusesAt)
+    if (refusesAt) {
       refused.set(copy, `${EXCEEDED[refusesAt]}: raise ${refusesAt} of stream ${stream?.config.name}, or select fewer`)
+    }
   }
   if (refused.size > 0) {
     const rest = await planRoom(
@@ -58,8 +59,9 @@ export async function planRoom(domains: Routes[], copies: Copy[], consumers: Con
   if (dropping) throw refuseLoss(dropping, 'would not keep all copies')
   const losses = effects.filter(({loss}) => loss.messages > 0)
   for (const effect of losses) {
-    if (effect.stream.config.retention !== 'limits')
+    if (effect.stream.config.retention !== 'limits') {
       throw refuseLoss(effect, 'would delete older, unprocessed messages')
+    }
     if (deletesOriginals(effect, copies)) throw refuseLoss(effect, 'could delete messages before they are replayed')
   }
   return {copies, refused, inTheWay, losses}

@@ -88,8 +88,9 @@ function listWarnings(copies: Copy[], places: Places, consumers: Consumers): str
     if (retention === 'workqueue' && !isReceived) unreceived++
 
     const leavesStream = listStuck(copy).some((original) => originKey(original) !== entry.key)
-    if (leavesStream && maxAge > 0 && maxAge < SHORT_AGE)
+    if (leavesStream && maxAge > 0 && maxAge < SHORT_AGE) {
       warnings.add(`${name} deletes the copies after ${span(maxAge)}`)
+    }
   }
   if (unreceived > 0) warnings.add(`No consumer receives ${counted(unreceived, 'message')} at present`)
   return [...warnings]

@@ -75,8 +75,9 @@ export function describePlan(plan: Plan, to: string | undefined): string {
   const originals = listDeleted(plan)
   const deletions = plan.losses.map(describeLoss)
   if (originals.length > 0) deletions.unshift(describeOriginals(originals))
-  if (plan.earlier.length > 0)
+  if (plan.earlier.length > 0) {
     deletions.push(`the dead letters of ${counted(plan.earlier.length, 'published message')}`)
+  }
   const deletion = deletions.length > 0 ? `, and delete ${deletions.join(' and ')}` : ''
   return `${counted(plan.copies.length, 'message')} again${target}${others}${deletion}`
 }

@@ -49,8 +49,9 @@ export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set
     const first = wanted.map(findLowestSequence).reduce(least)
     const most = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
     const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
-    if (from > first)
+    if (from > first) {
       warn(`Looking for copies of earlier runs only in the newest ${counted(most, 'message')} of ${config.name}`)
+    }
     for (const copy of await searchStream(wanted, {from, to: state.last_seq}, warn)) found.add(copy)
   }
   return found
@@ -85,8 +86,9 @@ export async function searchStream(wanted: [Wanted, ...Wanted[]], range: Range, 
 
   const sequences: Integer[] = []
   const message: Receiver['message'] = ({headers}, {sequence}) => {
-    if (headers.includes('dead-letter:') && byId.has(idOf({headers: decodeHeaders(headers)}) ?? ''))
+    if (headers.includes('dead-letter:') && byId.has(idOf({headers: decodeHeaders(headers)}) ?? '')) {
       sequences.push(sequence)
+    }
   }
   const slice = {stream: name, subjects: [filter], start: {sequence: range.from}, end: range.to, headersOnly: true}
   await readSlice(place.api, slice, {message}, {warn})

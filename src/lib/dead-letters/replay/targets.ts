@@ -52,10 +52,12 @@ export async function checkTargets(copies: Copy[], consumers: Consumers): Promis
 
 function checkEntry({stream: {config}}: Place): void {
   const {name} = config
-  if (isSystemStream(name) || config.allow_msg_counter)
+  if (isSystemStream(name) || config.allow_msg_counter) {
     throw refuse(`stream ${name} stores values, which the messages would change`, OTHER_SUBJECT)
-  if (hasOnlyDeadLetters(config) || name === HELD_STREAM)
+  }
+  if (hasOnlyDeadLetters(config) || name === HELD_STREAM) {
     throw refuse(`stream ${name} is for dead letters`, OTHER_SUBJECT)
+  }
   if (config.no_ack) {
     throw refuse(
       `stream ${name} does not acknowledge messages`,
@@ -66,8 +68,9 @@ function checkEntry({stream: {config}}: Place): void {
 
 function checkKeeps(copy: Copy, place: Place, consumers: Consumers): void {
   const {config} = place.stream
-  if (hasWildcard(place.subject))
+  if (hasWildcard(place.subject)) {
     throw refuse(`the subject transform of stream ${config.name} has no predictable result`, OTHER_SUBJECT)
+  }
 
   // If consumers are unknown, reading the copy back shows whether it is kept.
   if (config.retention !== 'interest' || consumers.gaps.has(place.key)) return
@@ -83,8 +86,9 @@ function checkNoSchedules(places: Set<Place>): Promise<void> {
   const scheduling = [...places].filter(({stream}) => stream.config.allow_msg_schedules)
   return forEachConcurrently(scheduling, 100, async ({api, stream: {config}, subject}) => {
     const last = await getMessage(api, config.name, {last_by_subj: subject})
-    if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule'))
+    if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule')) {
       throw refuse(`a message on ${quote(subject)} would end the schedule in stream ${config.name}`, OTHER_SUBJECT)
+    }
   })
 }
 
@@ -96,8 +100,9 @@ export function findRefusal(copy: Copy, consumers: Consumers): string | undefine
   for (const {stream, addedBytes} of listEssential(copy, consumers)) {
     const {name, sealed, max_msg_size: maxSize = -1} = stream.config
     if (sealed) return `stream ${name} is sealed`
-    if (maxSize > 0 && copy.size + addedBytes > maxSize)
+    if (maxSize > 0 && copy.size + addedBytes > maxSize) {
       return `message size exceeds maximum allowed: with its ID, a copy has more than the ${bytes(maxSize)} of stream ${name}`
+    }
   }
   return undefined
 }

@@ -27,7 +27,7 @@ export type StreamEffect = {
   stream: StreamInfo
   /** The existing messages that it deletes. */
   loss: Loss
-  /** The limits because of which it deletes existing or new messages. */
+  /** The limits that make it delete existing or new messages. */
   limits: Limit[]
   /** Whether it deletes some of the new messages for later ones. */
   dropsNew: boolean
