@@ -67,7 +67,7 @@ export function countAnnounced(output: string): number {
   for (const line of lines) {
     if (!/delet|purg|remov|replac|only copy/i.test(line)) continue
     const [, most] = /at most (\d+)/.exec(line) ?? []
-    const counted = [...line.matchAll(/(\d+) (earlier )?(message|revision|dead letter|original|marker)/g)]
+    const counted = [...line.matchAll(/(\d+) (earlier |older )?(message|revision|dead letter|original|marker)/g)]
     count += most ? Number(most) : counted.reduce((sum, [, number]) => sum + Number(number), 0)
     if (/^Deleted (message \d+|key) /.test(line)) count += 1
     // An object has one message with its metadata, and one chunk.

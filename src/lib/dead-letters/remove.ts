@@ -1,11 +1,13 @@
 import {forEachConcurrently} from '../concurrent.ts'
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode, isDenied} from '../errors.ts'
 import type {Integer} from '../integers.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
+import type {Announcement} from '../jetstream/loss/announcement.ts'
+import {deleteMessage} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
 import {type Letter, readLetters} from './letters.ts'
-import type {Origin} from './messages.ts'
+import type {Origin} from './origin.ts'
 
 const CONCURRENCY = 500
 /** How long (ms) requests may take to complete after an interrupt, so that the command can report what it did. */
@@ -44,11 +46,24 @@ async function currentInfo(api: JetStreamApi, {config, created}: Pick<StreamInfo
 export type Target = {api: JetStreamApi; stream: string; sequence: Integer}
 
 /** Deletes a message. Another command may have deleted it already. */
-export async function removeMessage({api, stream, sequence: seq}: Target): Promise<void> {
+export async function removeMessage({api, stream, sequence: seq}: Target, announcement: Announcement): Promise<void> {
   try {
-    await api.request(`STREAM.MSG.DELETE.${stream}`, {seq, no_erase: true})
+    await deleteMessage(api, stream, {seq, no_erase: true}, announcement)
   } catch (error) {
     if (!(error instanceof ApiError) || (await getMessage(api, stream, {seq}))) throw error
+  }
+}
+
+/**
+ * Finds out whether the user may delete messages of a stream. No message has the sequence 0.
+ *
+ * @throws CliError (4) if not
+ */
+export async function checkMayRemove(api: JetStreamApi, stream: string, announcement: Announcement): Promise<void> {
+  try {
+    await removeMessage({api, stream, sequence: 0}, announcement)
+  } catch (error) {
+    if (isDenied(error) || !(error instanceof ApiError)) throw error
   }
 }
 
@@ -60,13 +75,18 @@ export type Removed = {done: number; planned: number; error?: unknown}
  *
  * @param error the error of an earlier step, after which nothing is deleted
  */
-export async function removeMessages(targets: Target[], interrupt: AbortSignal, error?: unknown): Promise<Removed> {
+export async function removeMessages(
+  targets: Target[],
+  announcement: Announcement,
+  interrupt: AbortSignal,
+  error?: unknown,
+): Promise<Removed> {
   const removed: Removed = {done: 0, planned: targets.length, error}
   await forEachConcurrently(targets, CONCURRENCY, async (target) => {
     removed.error ??= interrupt.reason
     if (removed.error) return
     try {
-      await removeMessage(target)
+      await removeMessage(target, announcement)
       removed.done++
     } catch (thrown) {
       removed.error ??= thrown

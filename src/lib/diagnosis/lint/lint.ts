@@ -3,7 +3,7 @@ import {shellWord} from '../../connection/context/context.ts'
 import {shownLocation} from '../../connection/location.ts'
 import {CliError} from '../../errors.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
-import {deadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
+import {listDeadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../jetstream/dead-letters.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
 import {type Finding, type Problem, renderFindings, type Severity, worstFirst} from '../../output/findings.ts'
@@ -102,8 +102,10 @@ async function lintStreams(api: JetStreamApi, options: Options & {checks: Accoun
 /** Describes the reports that no stream stores. A user who checks one stream may not list the others. */
 async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
   try {
-    const configs = (await deadLetterStreams(api)).map(({config}) => config)
-    return unrecorded(reports, configs)
+    const {stores, unreachable} = await listDeadLetterStreams(api)
+    const configs = stores.map(({config}) => config)
+    // A stream that cannot be reached is reported anyway, and may keep the dead letters.
+    return unreachable.length > 0 ? undefined : unrecorded(reports, configs)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)

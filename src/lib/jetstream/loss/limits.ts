@@ -8,7 +8,7 @@ import {atMost, exactly, type Loss, mergeLosses, whenInactive} from './loss.ts'
 /** The maximum number of subjects whose messages are counted. */
 export const MAX_SUBJECTS = 100_000
 /** The first release that was tested and deletes nothing because of a limit with `discard: new`. */
-const KEEPS_WITH_DISCARD_NEW = '2.10.27'
+export const KEEPS_WITH_DISCARD_NEW = '2.10.27'
 /** Messages that expire within this time (ms) of planning are announced, too. */
 const EXPIRING_SOON = 10 * 60_000
 

@@ -1,12 +1,12 @@
 import {mapConcurrently} from '../../concurrent.ts'
 import type {Integer} from '../../integers.ts'
 import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
-import {compare, parseSemVer} from '../../wire/internals.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import {ifPermitted, type JetStreamApi} from '../api.ts'
 import {readSlice} from '../read/reader.ts'
-import {jetstreamVersion} from '../requirements.ts'
+import {isServerAtLeast} from '../requirements.ts'
 import {type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import {KEEPS_WITH_DISCARD_NEW, MAX_SUBJECTS} from './limits.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
 import type {Routes} from './routes.ts'
 
@@ -27,7 +27,7 @@ export type StreamEffect = {
   stream: StreamInfo
   /** The existing messages that it deletes. */
   loss: Loss
-  /** The limits because of which it deletes existing or new messages. */
+  /** The limits that make it delete existing or new messages. */
   limits: Limit[]
   /** Whether it deletes some of the new messages for later ones. */
   dropsNew: boolean
@@ -37,12 +37,8 @@ export type StreamEffect = {
 
 /** Up to this many subjects are counted with a request for each. */
 const MAX_REQUESTS = 64
-/** The maximum number of subjects whose messages are counted for a wildcard. */
-const MAX_SUBJECTS = 100_000
 /** The maximum number of bytes that are read to count the messages that a limit in bytes deletes. */
 const MAX_READ_BYTES = 64 * 2 ** 20
-/** The first release that was tested and deletes nothing because of max_bytes with `discard: new`. */
-const KEEPS_WITH_DISCARD_NEW = '2.10.27'
 /** A file stores the length of the headers, if a message has some. */
 const HEADER_LENGTH_BYTES = 4
 /** The assumed length of the tokens for which the wildcards of a subject stand. */
@@ -168,7 +164,7 @@ async function estimateEffect(
 
 /** Old servers accept a message if its body fits below max_bytes, and then delete older ones for its overhead. */
 async function overfills(api: JetStreamApi): Promise<boolean> {
-  return compare(parseSemVer(await jetstreamVersion(api)), parseSemVer(KEEPS_WITH_DISCARD_NEW)) < 0
+  return !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
 }
 
 function toLoss(messages: number, isExact: boolean): Loss {
