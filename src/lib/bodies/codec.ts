@@ -1,3 +1,5 @@
+import type {ValueType} from '../expression/types.ts'
+
 /** Reads and writes bodies in one format. The methods throw an error for a wrong body or value. */
 export type Codec = {
   /** For errors: `json`, `protobuf shop.Order`. */
@@ -8,6 +10,13 @@ export type Codec = {
    * @param note called with information that the value lacks, as the end of a sentence about the body
    */
   decode(body: Buffer, note?: (text: string) => void): unknown
+  /**
+   * Returns the value for filters and templates, if that differs from the printed one: with the fields that have their
+   * default value, under all their names, and with numbers that are printed as text.
+   */
+  inspect?(body: Buffer): unknown
+  /** The type of that value, if a schema describes it. */
+  type?: ValueType
   encode(value: unknown): Uint8Array
   /** Whether an empty body is a value, such as a message without fields. */
   mayBeEmpty?: boolean
