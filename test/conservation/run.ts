@@ -78,7 +78,7 @@ export async function checkConservation(options: Options): Promise<Run[]> {
     const worlds = await lab.run(round, round === rounds[0] ? CONCURRENCY : 1)
     const faults: string[] = []
     await forEachConcurrently(worlds, CONCURRENCY, async (world) => void faults.push(...(await findFaults(world))))
-    expect.soft(faults.sort()).toEqual([])
+    expect.soft(faults.length, faults.sort().join('\n')).toBe(0)
     runs.push(...worlds.flatMap((world) => world.runs))
   }
   return runs
