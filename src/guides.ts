@@ -3,6 +3,8 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   'quick-start': {page: 'quick-start.md', summary: 'Try the main commands on a temporary server'},
   cookbook: {page: 'cookbook.md', summary: 'Recipes for common tasks'},
   troubleshooting: {page: 'troubleshooting.md', summary: 'Find the cause of a problem'},
+  bodies: {page: 'bodies.md', summary: 'Decode and encode bodies, with and without schemas'},
+  safety: {page: 'safety.md', summary: 'Read-only contexts, and changes that delete messages'},
   output: {page: 'output.md', summary: 'JSON, exit codes, and what stays the same'},
   checks: {page: 'checks.md', summary: 'Monitoring checks and their thresholds'},
   'apply-files': {page: 'apply.md', summary: 'Files for apply, diff and export'},

@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {chooseDecoding} from '../lib/bodies/choose.ts'
 import {Decoder} from '../lib/bodies/decoder.ts'
 import {type DecodeFlags, decodeFlags} from '../lib/bodies/flags.ts'
 import {Browser, type Target} from '../lib/browse/browser.ts'
@@ -117,9 +118,10 @@ export default class Browse extends NatsCommand {
 
   /** Creates a decoder for the format in --decode, in the context, or in the headers of a message. */
   private decoderFor(context: string | undefined): Promise<Decoder> {
-    const {decode, schema} = this.decoding
-    const saved = context === undefined ? undefined : findContext(context).context.decode
-    return Decoder.open({decode: decode ?? (saved || 'auto'), schema, form: 'raw', warn() {}})
+    const saved = context === undefined ? undefined : findContext(context)
+    const decode = this.decoding.decode ?? (saved?.context.decode ? undefined : 'auto')
+    const decoding = chooseDecoding({...this.decoding, decode}, saved)
+    return Decoder.open({...decoding, isOnlyHinting: !decoding, form: 'raw', warn() {}})
   }
 
   /** @param context its name, unless it is the one in use */

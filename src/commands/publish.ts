@@ -52,7 +52,12 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       templates: flags.templates,
       framing: flags.ndjson ? 'ndjson' : (flags['send-on'] as 'newline' | 'eof'),
       timed: flags.pace !== undefined,
-      encoder: await this.encoder(flags),
+      // Without --encode, the schema of records is for comparing `decoded` with the body.
+      encoder: flags.ndjson && !flags.encode ? undefined : await this.encoder(flags),
+      openDecodedCheck: async () => {
+        const {openDecodedCheck} = await import('../lib/bodies/edited.ts')
+        return openDecodedCheck(this.schemaOptions(flags), 'to publish "decoded", pass --encode FORMAT', this.warn)
+      },
     })
     if (storing) return this.store(composer, flags)
     let logged = 0

@@ -1,8 +1,9 @@
 import {NatsCommand} from '../lib/command.ts'
 import {Args, count, duration, emptyIsNone, examples, Flags, header, mayBeEmpty} from '../lib/flags.ts'
-import type {Message} from '../lib/message/headers.ts'
+import {encodeFlags} from '../lib/message/encoding.ts'
+import {type Message, parseHeaders} from '../lib/message/headers.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../lib/message/record.ts'
-import {checkQueue, checkSubject} from '../lib/message/subject.ts'
+import {checkQueue, checkSubject, hasWildcard} from '../lib/message/subject.ts'
 import {write} from '../lib/output/stdout.ts'
 import {compileAnswer, MAX_COMMANDS, respond} from '../lib/service/responder.ts'
 
@@ -18,6 +19,7 @@ Members of the same queue group share the requests.`
   static override examples = examples(
     '"weather.*" "fine in {{1}}"',
     'upper --command "tr a-z A-Z"',
+    `prices.get '{"cents": 1250}' --encode msgpack`,
     'echo --echo --sleep 100ms --count 10',
   )
   static override args = {
@@ -38,6 +40,7 @@ Members of the same queue group share the requests.`
     }),
     sleep: duration({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
+    ...encodeFlags,
     count: count({summary: 'Stop after this many replies; 0 for no limit', default: 0}),
   }
   static override contradictions = [{command: ['echo']}]
@@ -47,7 +50,12 @@ Members of the same queue group share the requests.`
     const {args, flags} = await this.parse(Reply)
     checkSubject(args.subject, 'subject', {wildcards: true})
     if (flags.queue !== '') checkQueue(flags.queue)
-    const answer = compileAnswer({...flags, body: args.body})
+    const encoder = await this.encoder(flags)
+    const answer = compileAnswer({...flags, body: args.body, encoder})
+    // A fixed body that does not fit its schema is a mistake in the command line.
+    if (encoder && args.body !== undefined && !args.body.includes('{{') && !hasWildcard(args.subject)) {
+      encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
+    }
     const signal = this.untilClosed()
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo)

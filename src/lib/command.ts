@@ -1,9 +1,12 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
+import {chooseDecoding, chooseSchemas} from './bodies/choose.ts'
+import type {Decoder} from './bodies/decoder.ts'
 import type {Encoder} from './bodies/encoder.ts'
-import type {PrintFlags} from './bodies/flags.ts'
+import type {DecodeFlags, PrintFlags} from './bodies/flags.ts'
 import type {Printing} from './bodies/printing.ts'
+import type {SchemaOptions} from './bodies/schemas.ts'
 import {config} from './config.ts'
 import {Connections, type Pool} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
@@ -13,7 +16,7 @@ import {globalFlags} from './flags.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
 import {toJson} from './json.ts'
-import type {EncodeFlags} from './message/composer.ts'
+import type {EncodeFlags} from './message/encoding.ts'
 import type {PrintedKind} from './message/format.ts'
 import type {Text} from './output/gate.ts'
 import {styled, useColorScheme} from './output/gate.ts'
@@ -198,29 +201,43 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * How to print received messages, by --raw, --json, --format and --decode. The context can have a default for
-   * --decode, which does not change the exact bytes of --raw.
+   * How to print received messages, by --raw, --json, --format and --decode. The context can have defaults for --decode
+   * and --schema, which do not change the exact bytes of --raw.
    *
    * @param kind what is printed: `message`, `stored`, …
    * @throws UsageError for invalid flags
    */
   protected async printing(flags: PrintFlags, kind: PrintedKind): Promise<Printing> {
-    const {raw, format, decode, schema, expression} = flags
+    const {raw, format, expression} = flags
     const form = raw ? 'raw' : this.jsonOutput ? 'json' : 'text'
-    const saved = raw || decode ? undefined : this.connections.context
-    const wanted = decode ?? (saved?.context.decode || (schema ? undefined : 'none'))
-    if (!format && !expression && wanted === 'none') return {form}
+    const decoding = chooseDecoding(flags, raw && !flags.decode ? undefined : this.connections.context)
+    const mayHint = !decoding && !flags.decode && form === 'text' && isOutputTerminal()
+    if (!format && !expression && !decoding && !mayHint) return {form}
+
     const {openPrinting} = await import('./bodies/printing.ts')
-    const context = saved?.context.decode ? saved.name : undefined
-    return openPrinting({form, kind, format, decode: wanted, context, schema, expression, warn: this.warn})
+    return openPrinting({form, kind, format, decoding, mayHint, expression, warn: this.warn})
+  }
+
+  /** Decodes bodies for a table or a selection, each to one line; undefined without --decode and --schema. */
+  protected async decoder(flags: DecodeFlags): Promise<Decoder | undefined> {
+    const decoding = chooseDecoding(flags, this.connections.context)
+    if (!decoding) return undefined
+    const {Decoder} = await import('./bodies/decoder.ts')
+    return Decoder.open({...decoding, form: this.jsonOutput ? 'json' : 'raw', warn: this.warn})
   }
 
   /** Converts bodies for --encode; undefined without it. @throws UsageError for an invalid format or schema */
-  protected async encoder({encode, schema}: EncodeFlags): Promise<Encoder | undefined> {
+  protected async encoder(flags: EncodeFlags): Promise<Encoder | undefined> {
+    const {encode, schema} = flags
     if (encode === undefined && schema)
       throw new UsageError('--schema needs a format', 'add --encode protobuf or --encode avro')
     if (encode === undefined) return undefined
-    return (await import('./bodies/encoder.ts')).Encoder.open({encode, schema})
+    return (await import('./bodies/encoder.ts')).Encoder.open(encode, this.schemaOptions(flags))
+  }
+
+  /** The schemas of the flags, or else of the context. */
+  protected schemaOptions(flags: DecodeFlags): SchemaOptions {
+    return chooseSchemas(flags, this.connections.context)
   }
 
   /** Whether `servers` are asked about the account of the user, even if the system account is available. */

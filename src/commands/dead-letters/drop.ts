@@ -34,10 +34,9 @@ export default class DeadLettersDrop extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(DeadLettersDrop)
-    const {decode, schema} = flags
     const selection = {...flags, ...args}
     needSelection(selection)
-    const {decoder} = await this.printing({decode, schema}, 'stored')
+    const decoder = await this.decoder(flags)
     const select = selector(selection, decoder, this.warn)
     const api = await this.jetstream()
     const {stores, read} = await select(api)

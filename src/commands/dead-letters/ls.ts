@@ -22,8 +22,7 @@ The list does not contain the messages. Work queues and interest streams delete 
 
   async run() {
     const {args, flags} = await this.parse(DeadLettersLs)
-    const {decode, schema} = flags
-    const {decoder} = await this.printing({decode, schema}, 'stored')
+    const decoder = await this.decoder(flags)
     const select = selector({...flags, ...args}, decoder, this.warn)
     const selected = await select(await this.jetstream())
 

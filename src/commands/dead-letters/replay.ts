@@ -55,11 +55,11 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
   async run() {
     const {args, flags} = await this.parse(DeadLettersReplay)
-    const {to, decode, schema} = flags
+    const {to} = flags
     const selection = {...flags, ...args}
     needSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
-    const {decoder} = await this.printing({decode, schema}, 'stored')
+    const decoder = await this.decoder(flags)
     const select = selector(selection, decoder, this.warn)
 
     const api = await this.jetstream()

@@ -28,7 +28,8 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     const {args, flags} = await this.parse(DeadLettersShow)
     // The selector evaluates --expression, because it applies to the dead letter, not only to its message.
     const printing = await this.printing({...flags, expression: undefined}, 'stored')
-    const select = selector({...flags, ...args}, printing.decoder, this.warn)
+    const selecting = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
+    const select = selector({...flags, ...args}, selecting, this.warn)
     const selected = await select(await this.jetstream())
 
     const {decoder, form, format} = printing

@@ -4,7 +4,7 @@ import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {newKeyArg, ttl, valueArg} from '../../lib/kv/entry.ts'
 import {createValue, encodeValue, readValue} from '../../lib/kv/write.ts'
-import {encodeFlags} from '../../lib/message/composer.ts'
+import {encodeFlags} from '../../lib/message/encoding.ts'
 import {span} from '../../lib/output/human.ts'
 
 export default class KvCreate extends NatsCommand {

@@ -1,8 +1,10 @@
+import {decodeFlags} from '../../lib/bodies/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {examples} from '../../lib/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {type EntryRecord, patternArg, toRecord} from '../../lib/kv/entry.ts'
+import {decodeEntry} from '../../lib/kv/print.ts'
 import {type HistoryRow, historyRow, renderHistory} from '../../lib/kv/render.ts'
 import {readHistory} from '../../lib/kv/scan.ts'
 
@@ -11,21 +13,25 @@ export default class KvHistory extends NatsCommand<EntryRecord> {
   static override summary = 'Show the history of a key'
   static override examples = examples('CONFIG app.theme', 'CONFIG "app.>" --json')
   static override args = {bucket: bucketArg, key: patternArg}
+  static override flags = decodeFlags
 
   async run() {
-    const {args} = await this.parse(KvHistory)
+    const {args, flags} = await this.parse(KvHistory)
     const {key} = args
+    const decoder = await this.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
     const rows: HistoryRow[] = []
     await readHistory(bucket, key, {
       entry: (entry) => {
-        if (!this.jsonOutput) rows.push(historyRow(entry))
-        this.emit(toRecord(entry))
+        const decoded = decoder && decodeEntry(entry, decoder)
+        if (this.jsonOutput) this.emit(toRecord(decoded ?? entry))
+        else rows.push(historyRow(entry, decoded))
       },
       warn: this.warn,
     })
 
     this.log(() => renderHistory(bucket.name, key, rows))
+    decoder?.finish()
   }
 }

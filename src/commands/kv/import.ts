@@ -43,7 +43,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
     const bucket = await Bucket.open(await this.jetstream(), name)
 
     if (flags['dry-run']) {
-      const entries = await checkEntries(bucket, openInput(interrupt), fromLine)
+      const entries = await checkEntries(bucket, openInput(interrupt), fromLine, warn)
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       return {bucket: name, entries}
     }

@@ -1,9 +1,11 @@
+import {decodeFlags} from '../../lib/bodies/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {CliError, UsageError} from '../../lib/errors.ts'
 import {Flags, force, sequenceArg} from '../../lib/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
-import {describesValue, keyArg, shownValue, TTL_NOTE} from '../../lib/kv/entry.ts'
+import {describesValue, type Entry, keyArg, shownValue, TTL_NOTE} from '../../lib/kv/entry.ts'
+import {decodeEntry} from '../../lib/kv/print.ts'
 import {currentValue, newestEntry} from '../../lib/kv/read.ts'
 import {type HistoryRow, historyRow, renderHistory} from '../../lib/kv/render.ts'
 import {readHistory} from '../../lib/kv/scan.ts'
@@ -21,20 +23,22 @@ ${TTL_NOTE}`
     key: keyArg,
     revision: sequenceArg({required: true, description: 'Revision to restore, as shown by `kv history`'}),
   }
-  static override flags = {force: Flags.boolean({...force, allowNo: true})}
+  static override flags = {force: Flags.boolean({...force, allowNo: true}), ...decodeFlags}
 
   async run() {
     const {args, flags} = await this.parse(KvRevert)
     const {key} = args
     if (args.revision === 0) throw new UsageError('revisions begin with 1')
+    const decoder = await this.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     if (bucket.info?.config.max_msgs_per_subject === 1)
       throw new CliError('cannot revert key in a bucket where history=1', {
         hint: `keep more: nats kv edit ${bucket.name} --history 5`,
       })
-    const {value, headers} = await currentValue(bucket, key, args.revision)
+    const old = await currentValue(bucket, key, args.revision)
+    const {value, headers} = old
     const expected = (await newestEntry(bucket, key))?.revision ?? 0
-    if (!flags.force) this.log(`Revision: ${args.revision}\n\n${shownValue(value)}\n`)
+    if (!flags.force) this.log(`Revision: ${args.revision}\n\n${shownValue(decodeEntry(old, decoder).value)}\n`)
     await this.confirm(`Really revert to revision ${args.revision}`, flags)
 
     const revision = await putValue(bucket, key, value, {expected, headers: headers?.filter(describesValue)})
@@ -42,7 +46,8 @@ ${TTL_NOTE}`
     const rows: HistoryRow[] = []
     if (!this.jsonOutput) {
       const changed = await Bucket.open(bucket.api, bucket.name)
-      await readHistory(changed, key, {entry: (entry) => rows.push(historyRow(entry)), warn: this.warn})
+      const add = (entry: Entry) => rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))
+      await readHistory(changed, key, {entry: add, warn: this.warn})
     }
     this.log(() => renderHistory(bucket.name, key, rows))
     return {bucket: bucket.name, key, revision, reverted_to: args.revision}

@@ -4,7 +4,7 @@ import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {newKeyArg, TTL_NOTE, valueArg} from '../../lib/kv/entry.ts'
 import {encodeValue, putValue, readValue} from '../../lib/kv/write.ts'
-import {encodeFlags} from '../../lib/message/composer.ts'
+import {encodeFlags} from '../../lib/message/encoding.ts'
 
 export default class KvUpdate extends NatsCommand {
   readonly impact = 'writes'

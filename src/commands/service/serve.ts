@@ -1,5 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, duration, examples, Flags, filterFlag, header, mayBeEmpty} from '../../lib/flags.ts'
+import {encodeFlags} from '../../lib/message/encoding.ts'
 import type {Message} from '../../lib/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '../../lib/message/record.ts'
 import {clock} from '../../lib/output/human.ts'
@@ -37,6 +38,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     command: filterFlag('COMMAND', 'Reply with the output of this command'),
     sleep: duration({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
+    ...encodeFlags,
   }
   static override contradictions = [{command: ['echo']}]
 
@@ -47,7 +49,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     const endpoints = [...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint)))]
     // The Go client accepts NAME=VALUE for this command only.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
-    const answer = compileAnswer({...flags, header, body: args.body})
+    const answer = compileAnswer({...flags, header, body: args.body, encoder: await this.encoder(flags)})
 
     const signal = this.untilClosed()
     const nc = await this.connect()

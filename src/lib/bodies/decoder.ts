@@ -4,18 +4,19 @@ import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
 import {counted, number} from '../output/human.ts'
+import type {DecodeOptions} from './choose.ts'
 import type {Codec, Compression} from './codec.ts'
-import {type Kind, kindOf, parseDecode} from './kind.ts'
-import {loadCodecs, loadCompressions} from './load.ts'
+import {renderHexDump} from './hex.ts'
+import {type CompressionName, type Decoding, detectCompression, type FormatName, kindOf, parseDecode} from './kind.ts'
+import {loadCodecs, loadCompressions, loadSchemaless} from './load.ts'
 import {Schemas} from './schemas.ts'
 
 /** The maximum payload of servers. */
 const MAX_BYTES = 64 * 1024 * 1024
 
-type Options = {
-  /** The value of --decode; without it, only bodies with a schema are decoded. */
-  decode?: string
-  schema?: string[]
+type Options = DecodeOptions & {
+  /** Decode nothing, but point to --decode if a body is not text. */
+  isOnlyHinting?: boolean
   /** How messages are printed. */
   form: MessageForm
   warn: (text: string) => void
@@ -26,15 +27,22 @@ type Loaded = {
   codecs: Map<string | undefined, Codec>
   compressions: Map<string | undefined, Compression>
   schemas: Schemas
+  /** For bodies of these formats that no schema describes. */
+  withoutSchema: Map<string | undefined, Codec>
 }
 
-/** `bytes` has the decompressed body if it has no format. */
+/** `bytes` has the text to print if the body has no format. */
 type Decoded = {value: unknown; bytes?: Buffer}
+
+/** Messages about more kinds of problems would hide the output. */
+const MAX_REPORTS = 10
+/** Text has no other control characters than white space, and escape for colours. */
+const CONTROL = /[\0-\x08\x0e-\x1a\x1c-\x1f]/
 
 /** Decodes bodies for `--decode`. */
 export class Decoder {
   /** Undefined for `auto`, which uses the headers of each message. */
-  private readonly kind: Kind | undefined
+  private readonly kind: Decoding | undefined
   private readonly loaded: Loaded
   private readonly options: Options
   private readonly reported = new Set<string>()
@@ -44,7 +52,7 @@ export class Decoder {
   /** Messages that could not be decoded and therefore did not match a condition. */
   private missed = 0
 
-  private constructor(options: Options, kind: Kind | undefined, loaded: Loaded) {
+  private constructor(options: Options, kind: Decoding | undefined, loaded: Loaded) {
     this.options = options
     this.kind = kind
     this.loaded = loaded
@@ -52,13 +60,19 @@ export class Decoder {
 
   /** @throws UsageError for unknown formats; CliError for an unreadable schema */
   static async open(options: Options): Promise<Decoder> {
-    const {decode, schema} = options
-    const kind = decode === undefined ? {} : parseDecode(decode)
-    const schemas = await Schemas.open(schema, kind?.format)
+    const {decode, decodeContext, isOnlyHinting} = options
+    const where = decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
+    const kind = decode === undefined ? {} : parseDecode(decode, where)
+    const schemas = await Schemas.open(options, decodeContext === undefined ? kind?.format : undefined)
+    const withoutSchema = await loadSchemaless((name) => !kind || (kind.format === name && !schemas.has(name)))
     const codecs = await loadCodecs((name) => !kind || kind.format === name)
     // If the flag names no compression, headers can.
-    const compressions = await loadCompressions((name) => !kind?.compression || kind.compression === name)
-    return new Decoder(options, kind, {codecs, compressions, schemas})
+    const compressions = await loadCompressions((name) => !isOnlyHinting && (kind?.compression ?? name) === name)
+    return new Decoder(options, kind, {codecs, compressions, schemas, withoutSchema})
+  }
+
+  get isOnlyHinting(): boolean {
+    return this.options.isOnlyHinting === true
   }
 
   /**
@@ -70,13 +84,24 @@ export class Decoder {
     this.total++
     try {
       const decoded = this.decode(message)
-      if (!decoded) return
-      if (form === 'json') message.decoded = toJson(decoded.value)
+      if (!decoded) this.hint(message)
+      else if (form === 'json') message.decoded = toJson(decoded.value)
       else message.data = decoded.bytes ?? Buffer.from(toJson(decoded.value, form === 'text' ? 2 : undefined))
     } catch (error) {
       this.failures++
       this.report('failure', `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`)
     }
+  }
+
+  private hint({data}: Message): void {
+    if (this.options.form !== 'text' || !this.isOnlyHinting || this.reported.has('hint')) return
+    if (isUtf8(data) && !CONTROL.test(Buffer.from(data).toString('latin1'))) return
+    this.report('hint', 'This body is not text: --decode FORMAT shows it as JSON, and --decode hex shows its bytes')
+  }
+
+  /** The value that --json prints as `decoded`; undefined if there is none. @throws Error if it cannot be decoded */
+  decodeValue(message: Message): unknown {
+    return this.decode(message)?.value
   }
 
   /**
@@ -140,24 +165,66 @@ export class Decoder {
   /**
    * Returns undefined if there is nothing to decode. @throws Error that names the format that the body does not have
    */
-  private decode({subject, headers, data}: Message): Decoded | undefined {
-    const {codecs, compressions, schemas} = this.loaded
-    const {format, compression} = {...kindOf(headers), ...this.kind}
-    const codec = codecs.get(format) ?? schemas.find(subject, format)
-    if ((!codec && !compression) || (data.length === 0 && !codec?.mayBeEmpty)) return undefined
+  private decode(message: Message): Decoded | undefined {
+    const {kind, isOnlyHinting} = this
+    if (isOnlyHinting) return undefined
+    const {subject, headers, data} = message
     const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-    const bytes = compression
-      ? readAs(compression, () => compressions.get(compression)!.decompress(body, MAX_BYTES))
-      : body
-    if (!codec) return {value: bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64'), bytes}
-    const note = (text: string) => this.report('note', `A body on "${subject}" ${text}`)
-    return {value: readAs(codec.name, () => codec.decode(bytes, note))}
+    if (kind?.isHex) return this.toHex(kind.compression ? this.decompress(body, kind.compression) : body)
+
+    const declared = kindOf(headers)
+    const codec = this.chooseCodec(message, declared?.format)
+    if (data.length === 0 && !codec?.mayBeEmpty) return undefined
+    const compression = kind?.compression ?? declared?.compression
+    const decompressed = compression ? this.decompress(body, compression) : this.decompressDetected(body, codec)
+    if (!codec) return decompressed && {value: toTextOrBase64(decompressed), bytes: decompressed}
+
+    const note = (text: string) => this.report(text, `A body on "${subject}" ${text}`)
+    return {value: readAs(codec.name, () => codec.decode(decompressed ?? body, note))}
+  }
+
+  /**
+   * --decode names the format of all bodies, except for those with a schema for their subject or header.
+   *
+   * @param declared the format in the headers
+   */
+  private chooseCodec(message: Message, declared: FormatName | undefined): Codec | undefined {
+    const {codecs, schemas, withoutSchema} = this.loaded
+    const wanted = this.kind?.format
+    const format = wanted ?? declared
+    const codec = codecs.get(format)
+    if (codec && (!wanted || declared === wanted)) return codec
+    if (codec) return schemas.findSpecific(message) ?? codec
+    return schemas.find(message, format) ?? (wanted && schemas.findSpecific(message)) ?? withoutSchema.get(format)
+  }
+
+  private decompress(body: Buffer, name: CompressionName): Buffer {
+    return readAs(name, () => this.loaded.compressions.get(name)!.decompress(body, MAX_BYTES))
+  }
+
+  /** `auto` also recognizes compressions that no header names. */
+  private decompressDetected(body: Buffer, codec: Codec | undefined): Buffer | undefined {
+    const compression = this.kind ? undefined : detectCompression(body)
+    try {
+      return compression && this.decompress(body, compression)
+    } catch (error) {
+      // A body with a format can begin with the same bytes by chance.
+      if (codec) return undefined
+      throw error
+    }
+  }
+
+  private toHex(bytes: Buffer): Decoded | undefined {
+    if (bytes.length === 0) return undefined
+    const value = bytes.toString('hex')
+    return {value, bytes: Buffer.from(this.options.form === 'text' ? renderHexDump(bytes) : value)}
   }
 
   /** Reports only the first message with each kind of problem. */
-  private report(kind: 'failure' | 'note', text: string): void {
-    if (!this.reported.has(kind)) this.options.warn(text)
-    this.reported.add(kind)
+  private report(problem: string, text: string): void {
+    if (this.reported.has(problem) || (this.reported.size >= MAX_REPORTS && problem !== 'failure')) return
+    this.reported.add(problem)
+    this.options.warn(text)
   }
 
   /**
@@ -175,6 +242,8 @@ export class Decoder {
     throw new CliError(message, {exitCode: ExitCode.Partial, result})
   }
 }
+
+const toTextOrBase64 = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
 
 /** Undefined if there is no value. */
 const toText = (value: unknown): Buffer | undefined =>

@@ -1,49 +1,55 @@
 import {decodeText} from '../decode-text.ts'
 import {ExitCode, UsageError} from '../errors.ts'
 import {parseDocument} from '../json-file.ts'
-import type {BodyEncoder} from '../message/composer.ts'
+import type {BodyEncoder} from '../message/encoding.ts'
+import type {HeaderList} from '../message/headers.ts'
 import type {Codec, Compression} from './codec.ts'
 import {headersFor, type Kind, parseKind} from './kind.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
 import {exactNumbers} from './plain.ts'
-import {Schemas} from './schemas.ts'
+import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
+
+type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec | undefined
 
 /** Converts bodies for `--encode`: the opposite of Decoder. */
 export class Encoder implements BodyEncoder {
   readonly headers
+  readonly hasFormat: boolean
   private readonly kind: Kind
-  private readonly codecFor: (subject: string) => Codec | undefined
+  private readonly codecFor: FindCodec
   private readonly compress: Compression['compress']
 
-  private constructor(kind: Kind, codecFor: (subject: string) => Codec | undefined, compress: Compression['compress']) {
+  private constructor(kind: Kind, codecFor: FindCodec, compress: Compression['compress']) {
     this.headers = headersFor(kind)
+    this.hasFormat = kind.format !== undefined
     this.kind = kind
     this.codecFor = codecFor
     this.compress = compress
   }
 
   /** @throws UsageError for an unknown format; CliError for an unreadable schema */
-  static async open({encode, schema}: {encode: string; schema?: string[]}): Promise<Encoder> {
+  static async open(encode: string, options: SchemaOptions): Promise<Encoder> {
     const kind = parseKind(encode, '--encode')
     const {format, compression} = kind
-    const schemas = await Schemas.open(schema, format)
+    const schemas = await Schemas.open(options, format)
+    if ((format === 'protobuf' || format === 'avro') && !schemas.has(format)) throw needsSchema(format)
     const codec = (await loadCodecs((name) => name === format)).get(format)
     const compress = (await loadCompressions((name) => name === compression)).get(compression)?.compress
     if (compression && !compress)
       throw new UsageError(`--encode: ${compression} needs Node 22.15 or later`, 'update Node, or use gzip')
-    return new Encoder(kind, (subject) => codec ?? schemas.find(subject, format), compress)
+    return new Encoder(kind, (subject, headers) => codec ?? findCodec(schemas, {subject, headers}, format), compress)
   }
 
   /** @throws UsageError if the body is not JSON, or does not fit the schema */
-  encode(body: Uint8Array, subject: string): Uint8Array {
+  encode(body: Uint8Array, subject: string, headers?: HeaderList): Uint8Array {
     const {kind, compress} = this
-    const data = kind.format ? this.convert(body, subject) : body
+    const data = kind.format ? this.convert(body, subject, headers) : body
     return compress ? compress(data) : data
   }
 
-  private convert(body: Uint8Array, subject: string): Uint8Array {
+  private convert(body: Uint8Array, subject: string, headers: HeaderList | undefined): Uint8Array {
     const {format} = this.kind
-    const codec = this.codecFor(subject)
+    const codec = this.codecFor(subject, headers)
     if (!codec) throw new UsageError(`--schema has no ${format} schema for the subject ${subject}`)
     const text = decodeText(body, 'the body')
     const value = parseDocument('the body', text, undefined, ExitCode.Usage)
@@ -54,5 +60,13 @@ export class Encoder implements BodyEncoder {
     } catch (error) {
       throw new UsageError(`the body cannot be written as ${codec.name}: ${(error as Error).message}`)
     }
+  }
+}
+
+function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['find']>): Codec | undefined {
+  try {
+    return schemas.find(message, format)
+  } catch (error) {
+    throw new UsageError(`--schema: ${(error as Error).message}`)
   }
 }

@@ -1,16 +1,15 @@
-import {filterFlag, type Given, repeatable, text} from '../flags.ts'
+import {Flags, filterFlag, type Given, text} from '../flags.ts'
+import {schemaFlags} from '../message/encoding.ts'
 import type {Contradictions} from '../usage.ts'
 
 /** Flags of commands that print a body. */
 export const decodeFlags = {
   decode: text(
     'FORMAT',
-    'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip',
+    'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip; hex shows bytes',
   ),
-  schema: repeatable(
-    '[SUBJECT=]FILE[:MESSAGE]',
-    'Schema of protobuf or avro bodies: order.proto:shop.Order, order.avsc; of some subjects: "orders.>=order.avsc"',
-  ),
+  ...schemaFlags,
+  'emit-defaults': Flags.boolean({summary: 'Also print Protobuf fields that have their default value'}),
 }
 
 export type DecodeFlags = Given<typeof decodeFlags>

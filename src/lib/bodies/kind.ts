@@ -8,6 +8,9 @@ export type CompressionName = 'gzip' | 'zstd' | 's2'
 /** How a body is written: in a format, compressed, or both. */
 export type Kind = {format?: FormatName; compression?: CompressionName}
 
+/** What --decode asks for. `isHex` shows the bytes instead of a value. */
+export type Decoding = Kind & {isHex?: boolean}
+
 /** The media types of the formats. The first one is sent. */
 const FORMATS: {[name in FormatName]: [string, ...string[]]} = {
   json: ['application/json', 'text/json'],
@@ -28,8 +31,16 @@ const formats = Object.keys(FORMATS) as FormatName[]
 const compressions = Object.keys(COMPRESSIONS) as CompressionName[]
 
 /** Checks the value of --decode, or of its default in a context; undefined for `auto` and `none`. @throws UsageError */
-export const parseDecode = (text: string, where = '--decode'): Kind | undefined =>
-  ['auto', 'none', ''].includes(text.trim()) ? undefined : parseKind(text, where, '; auto and none are written alone')
+export function parseDecode(text: string, where = '--decode'): Decoding | undefined {
+  if (['auto', 'none', ''].includes(text.trim())) return undefined
+  const names = text.split(',').map((name) => name.trim())
+  const others = names.filter((name) => name !== 'hex')
+  const kind =
+    others.length > 0 ? parseKind(others.join(), where, '; hex shows bytes; auto and none are written alone') : {}
+  if (others.length === names.length) return kind
+  if (kind.format) throw new UsageError(`${where}: ${quote(text)} has two formats`, 'give one of them')
+  return {...kind, isHex: true}
+}
 
 /** Reads `msgpack`, `gzip` or `json,gzip`; the order does not matter. @throws UsageError that names the flag */
 export function parseKind(text: string, where: string, more = ''): Kind {
@@ -61,10 +72,21 @@ export function kindOf(headers: HeaderList = []): Kind | undefined {
   const coding = headerOf('content-encoding')?.trim() || 'identity'
   const compression = compressions.find((name) => COMPRESSIONS[name].includes(coding))
   if (!compression && coding !== 'identity') return undefined
-  const type = (headerOf('content-type') ?? '').split(';', 1)[0]!.trim()
+  // CloudEvents in binary mode have the type in an attribute.
+  const type = (headerOf('content-type') ?? headerOf('ce-datacontenttype') ?? '').split(';', 1)[0]!.trim()
   // The types of many services end with their format: application/problem+json.
   const format = formats.find((name) => FORMATS[name].includes(type) || type.endsWith(`+${name}`))
   return {format, compression}
+}
+
+const MAGIC_BYTES: [CompressionName, Buffer][] = [
+  ['gzip', Buffer.from('1f8b08', 'hex')],
+  ['zstd', Buffer.from('28b52ffd', 'hex')],
+]
+
+/** Recognizes a compression by the first bytes of a body. */
+export function detectCompression(body: Buffer): CompressionName | undefined {
+  return MAGIC_BYTES.find(([, magic]) => body[0] === magic[0] && body.subarray(0, magic.length).equals(magic))?.[0]
 }
 
 /** The headers from which `kindOf` reads this kind. */

@@ -7,6 +7,12 @@ const CODECS: {[name in FormatName]?: () => Promise<Codec>} = {
   cbor: async () => (await import('./formats/cbor.ts')).cbor,
 }
 
+/** What can be decoded of these formats without a schema. */
+const SCHEMALESS: {[name in FormatName]?: () => Promise<Codec>} = {
+  protobuf: async () => (await import('./formats/protobuf-raw.ts')).rawProtobuf,
+  avro: async () => (await import('./formats/avro.ts')).schemalessAvro,
+}
+
 const COMPRESSIONS: {[name in CompressionName]: () => Promise<Compression>} = {
   gzip: async () => (await import('./compressions/gzip.ts')).gzip,
   zstd: async () => (await import('./compressions/zstd.ts')).zstd,
@@ -15,6 +21,9 @@ const COMPRESSIONS: {[name in CompressionName]: () => Promise<Compression>} = {
 
 /** Loads the code of formats. Those that need a schema are in schemas.ts. */
 export const loadCodecs = (isWanted: (name: string) => boolean) => load(CODECS, isWanted)
+
+export const loadSchemaless = (isWanted: (name: FormatName) => boolean) =>
+  load(SCHEMALESS, (name) => isWanted(name as FormatName))
 
 export const loadCompressions = (isWanted: (name: string) => boolean) => load(COMPRESSIONS, isWanted)
 

@@ -1,8 +1,8 @@
 import {Format, type PrintedKind} from '../message/format.ts'
 import type {MessageForm} from '../message/record.ts'
+import type {DecodeOptions} from './choose.ts'
 import {Decoder} from './decoder.ts'
 import {type Filter, messageFilter} from './filter.ts'
-import {parseDecode} from './kind.ts'
 
 /** How received messages are printed. */
 export type Printing = {form: MessageForm; format?: Format; decoder?: Decoder; filter?: Filter}
@@ -12,11 +12,10 @@ type Options = {
   /** The kind of output, which determines the functions of --format. */
   kind: PrintedKind
   format?: string
-  /** Undefined to decode only bodies with a schema, `none` to decode nothing. */
-  decode?: string
-  /** The context that `decode` is from. */
-  context?: string
-  schema?: string[]
+  /** Undefined to decode nothing. */
+  decoding?: DecodeOptions
+  /** Whether to point to --decode if a body is not text. */
+  mayHint?: boolean
   expression?: string
   warn: (text: string) => void
 }
@@ -26,11 +25,11 @@ type Options = {
  *   schema
  */
 export async function openPrinting(options: Options): Promise<Printing> {
-  const {kind, decode, context, schema, expression, warn} = options
-  if (context !== undefined) parseDecode(decode!, `decode in the context "${context}"`)
+  const {kind, decoding, mayHint, expression, warn} = options
   const format = options.format === undefined ? undefined : new Format(options.format, kind)
   const form = format ? 'raw' : options.form
-  const decoder = decode === 'none' ? undefined : await Decoder.open({decode, schema, form, warn})
+  const decoder = decoding && (await Decoder.open({...decoding, form, warn}))
   const filter = expression === undefined ? undefined : messageFilter(expression, decoder, warn)
-  return {form: options.form, format, decoder, filter}
+  const hinting = mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, warn}) : undefined
+  return {form: options.form, format, decoder: decoder ?? hinting, filter}
 }

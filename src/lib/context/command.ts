@@ -1,4 +1,6 @@
+import {resolve} from 'node:path'
 import {parseDecode} from '../bodies/kind.ts'
+import {resolveSchemaFlag} from '../bodies/schema-flag.ts'
 import {NatsCommand} from '../command.ts'
 import {type Context, emptyContext} from '../connection/context/context.ts'
 import {
@@ -14,12 +16,16 @@ import {parseServers} from '../connection/servers.ts'
 import {textSettings} from '../connection/settings.ts'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
 import {Flags, mayBeEmpty} from '../flags.ts'
+import type {SchemaFlags} from '../message/encoding.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 import {quote} from '../secrets.ts'
 import {tryConnection} from './check.ts'
 import {embedFiles} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
+
+const paths = (helpValue: string, summary: string) =>
+  Flags.string({...mayBeEmpty, multiple: true, multipleNonGreedy: true, helpValue, summary: `${summary} (repeatable)`})
 
 /** The flags of `add` and `copy` besides the connection flags, which they save. */
 export const saveFlags = {
@@ -33,6 +39,8 @@ export const saveFlags = {
       return text.trim()
     },
   })(),
+  schema: paths('[SUBJECT=]FILE[:MESSAGE]', 'Default of --schema, saved with an absolute path'),
+  'import-path': paths('FOLDER', 'Folder in which to find what schemas import'),
   'read-only': Flags.boolean({allowNo: true, summary: 'Refuse commands that write or delete, to prevent mistakes'}),
   select: Flags.boolean({summary: 'Select the context and test the connection'}),
   embed: Flags.boolean({
@@ -65,10 +73,11 @@ export abstract class ContextCommand extends NatsCommand {
   /** Saves the given flags and variables in a context, or in a new copy of `source`. */
   protected async save(
     name: string,
-    flags: Record<string, unknown> & {embed?: boolean; select?: boolean; timeout?: string; trace?: boolean},
+    flags: Record<string, unknown> &
+      SchemaFlags & {embed?: boolean; select?: boolean; timeout?: string; trace?: boolean},
     source?: string,
   ): Promise<MaskedContext> {
-    const given = givenSettings(flags, process.env)
+    const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, process.env)
     const {url} = given.settings
     if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
     const copied = source === undefined ? undefined : readContext(source)
@@ -89,12 +98,22 @@ export abstract class ContextCommand extends NatsCommand {
   }
 }
 
+/** Makes the paths absolute, and omits empty ones. @throws as Schemas.open, so that no broken schema is saved */
+async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
+  const schema = flags.schema?.filter(Boolean).map(resolveSchemaFlag)
+  const importPaths = flags['import-path']?.filter(Boolean).map((path) => resolve(path))
+  if (schema?.length) await (await import('../bodies/schemas.ts')).Schemas.open({schema, importPaths})
+  return {schema, 'import-path': importPaths}
+}
+
 /** The flags and variables that are saved in a context. */
 const savedSettings: Record<string, {key?: string; env?: string}> = {
   ...textSettings,
   tlsfirst: {key: 'tls_first'},
   description: {key: 'description'},
   decode: {key: 'decode'},
+  schema: {key: 'schema'},
+  'import-path': {key: 'import_path'},
   'read-only': {key: 'read_only'},
 }
 

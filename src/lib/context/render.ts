@@ -46,6 +46,8 @@ export function renderContext({name, path, context}: SavedContext, connection?: 
     ['Path', displayPath(path)],
     ['Color Scheme', context.color_scheme],
     ['Decode', context.decode],
+    ...context.schema.map((schema): [string, string] => ['Schema', schema]),
+    ['Import Paths', context.import_path.join(', ')],
     ['Connection', connection ? (connection.ok ? 'OK' : connection.error) : ''],
   ]
   const shown = lines.filter(([, value]) => value !== '')

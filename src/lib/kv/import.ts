@@ -111,7 +111,7 @@ export class Import {
 
   private async send(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
     const {publisher, condition, pendingKeys} = this
-    for await (const lines of readInput(this.bucket, input)) {
+    for await (const lines of readInput(this.bucket, input, this.options.warn)) {
       for (const bytes of lines) {
         this.line++
         if (this.line >= this.options.fromLine && !isBlank(bytes)) {

@@ -1,7 +1,9 @@
 import {isUtf8} from 'node:buffer'
+import type {DecodedCheck} from '../bodies/edited.ts'
 import {toUtf8} from '../decode-text.ts'
 import {CliError, ExitCode} from '../errors.ts'
 import {type Bucket, type Operation, operationHeaders} from '../jetstream/bucket/keys.ts'
+import {parseJson} from '../json.ts'
 import {parseObject, readBody, readHeaders} from '../message/decode-record.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {readLines, readObjects} from '../message/stdin.ts'
@@ -34,9 +36,47 @@ export const headersOf = ({operation, headers}: NewEntry): HeaderList => [...ope
 /**
  * The lines of an input in UTF-8. In a JSON array, each object counts as a line.
  *
- * @throws CliError for a line that is too long
+ * @throws CliError for a line that is too long, or whose `decoded` was edited
  */
-export async function* readInput(bucket: Bucket, input: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer[]> {
+export async function* readInput(
+  bucket: Bucket,
+  input: AsyncIterable<Uint8Array>,
+  warn: Warn,
+): AsyncGenerator<Buffer[]> {
+  let check: DecodedCheck | undefined
+  for await (const lines of splitInput(bucket, input)) {
+    for (const line of lines.filter((one) => one.includes('"decoded"'))) {
+      check ??= await (await import('../bodies/edited.ts')).openDecodedCheck({}, EDIT_HINT, warn)
+      checkDecoded(bucket, line.toString(), check)
+    }
+    yield lines
+  }
+}
+
+type Warn = (text: string) => void
+
+const EDIT_HINT = 'to store "decoded", use nats kv put --encode FORMAT'
+
+/** Entries of `kv get --json --decode` have the value twice. @throws CliError if only `decoded` was edited */
+function checkDecoded({name}: Bucket, line: string, check: DecodedCheck): void {
+  let entry: NewEntry
+  try {
+    entry = readEntry(line)
+  } catch {
+    // The import reports this line when it gets there.
+    return
+  }
+  const {decoded} = parseJson(line) as {decoded?: unknown}
+  try {
+    if (decoded !== undefined)
+      check({subject: `$KV.${name}.${entry.key}`, headers: entry.headers, data: entry.value}, decoded)
+  } catch (error) {
+    if (error instanceof CliError) error.message = `key ${entry.key}: ${error.message}`
+    throw error
+  }
+}
+
+async function* splitInput(bucket: Bucket, input: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer[]> {
   // JSON needs up to six characters for a byte, plus the names of the members.
   const maxLength = 6 * bucket.api.connection.info!.max_payload + 64 * 1024
   const chunks = toUtf8(input)
@@ -67,10 +107,10 @@ export function readLine(line: Buffer): NewEntry {
  *
  * @throws CliError (2) with the invalid line
  */
-export async function checkEntries(bucket: Bucket, input: AsyncIterable<Uint8Array>, fromLine: number) {
+export async function checkEntries(bucket: Bucket, input: AsyncIterable<Uint8Array>, fromLine: number, warn: Warn) {
   let line = 0
   let entries = 0
-  for await (const lines of readInput(bucket, input)) {
+  for await (const lines of readInput(bucket, input, warn)) {
     for (const bytes of lines) {
       if (++line < fromLine || isBlank(bytes)) continue
       entries++

@@ -14,6 +14,7 @@ import {type Span, styled} from '../output/gate.ts'
 import {dateTime, number} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
 import {type Cell, renderTable} from '../output/table.ts'
+import {cut} from '../secrets.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {type Entry, entryLine, frameEntry, keyFilter, renderEntry, shownValue, toRecord, valueSize} from './entry.ts'
 import {decodeEntry, formatEntry} from './print.ts'
@@ -25,6 +26,8 @@ export type HistoryRow = string[]
 /** Characters that are shown of each end of a long value. */
 const SHOWN = 15
 
+const MAX_DECODED = 200
+
 /** Shortens a text without splitting characters that consist of two UTF-16 units. */
 function shorten(text: string): string {
   if (text.length <= 40) return text
@@ -33,14 +36,15 @@ function shorten(text: string): string {
   return `${start.join('')}...${end.join('')}`
 }
 
-export function historyRow({key, revision, operation, marker, created, value}: Entry): HistoryRow {
+/** @param decoded the entry with its decoded value, which is shown as far as it fits */
+export function historyRow({key, revision, operation, marker, created, value}: Entry, decoded?: Entry): HistoryRow {
   return [
     key,
     String(revision),
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
     number(value.length),
-    shorten(shownValue(value)),
+    decoded ? cut(shownValue(decoded.value), MAX_DECODED) : shorten(shownValue(value)),
   ]
 }
 

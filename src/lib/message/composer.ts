@@ -1,8 +1,9 @@
 import {CliError} from '../errors.ts'
-import {type Given, repeatable, text} from '../flags.ts'
+import {parseJson, toJson} from '../json.ts'
 import {number} from '../output/human.ts'
-import {decodeRecord} from './decode-record.ts'
-import {type HeaderList, parseHeaders} from './headers.ts'
+import {decodeRecord, type Recorded} from './decode-record.ts'
+import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
+import {type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
 import {readBody, readLines, readObjects, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
@@ -14,25 +15,6 @@ export type Numbered = Outgoing & {
   /** When it was recorded, in milliseconds since the epoch; only with `timed`. */
   time?: number
 }
-
-/** Converts bodies for `--encode`. `headers` describe them to the receiver. */
-export interface BodyEncoder {
-  readonly headers: HeaderList
-  encode(body: Uint8Array, subject: string): Uint8Array
-}
-
-export const encodeFlags = {
-  encode: text(
-    'FORMAT',
-    'Convert the body from JSON to msgpack, cbor, protobuf or avro, or compress it with gzip, zstd or s2: json,gzip',
-  ),
-  schema: repeatable(
-    '[SUBJECT=]FILE[:MESSAGE]',
-    'Schema of a protobuf or avro body: order.proto:shop.Order, order.avsc',
-  ),
-}
-
-export type EncodeFlags = Given<typeof encodeFlags>
 
 /** The command line of `publish` or `request`. */
 export type OutgoingOptions = {
@@ -48,7 +30,11 @@ export type OutgoingOptions = {
   /** Records need a time. */
   timed?: boolean
   encoder?: BodyEncoder
+  /** Loads a check that throws if `decoded` of a record is not the value of its body. */
+  openDecodedCheck?: () => Promise<DecodedCheck>
 }
+
+type DecodedCheck = (message: Message, decoded: unknown) => void
 
 /** A body from stdin, the JSON of a record, or undefined for the argument. */
 type Body = Buffer | string | undefined
@@ -64,6 +50,7 @@ export class Composer {
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
   private taken = 0
+  private checkDecoded?: DecodedCheck
 
   constructor(options: OutgoingOptions) {
     const {subject, body, header, forceStdin, templates = true, framing, encoder} = options
@@ -73,7 +60,7 @@ export class Composer {
     this.single = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compile(subject, 'subject')
     this.body = this.fromStdin ? literal('') : compile(body ?? '', 'body')
-    this.headers = compileHeaders(withDefaults(parseHeaders(header), encoder?.headers), {templates})
+    this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {templates})
     this.fixed = !this.fromStdin && ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
     if (this.subject && !this.subject.dynamic) checkSubject(this.subject.render({count: 1}), 'subject')
   }
@@ -83,8 +70,17 @@ export class Composer {
     if (!this.fromStdin) yield [undefined]
     else if (this.options.framing === 'newline') yield* readLines(openInput(), limit)
     // JSON needs up to six characters for a byte.
-    else if (this.options.framing === 'ndjson') yield* readObjects(openInput(), 6 * limit + 64 * 1024)
+    else if (this.options.framing === 'ndjson') yield* this.records(openInput(), 6 * limit + 64 * 1024)
     else yield [await readBody(openInput(), limit)]
+  }
+
+  private async *records(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<string[]> {
+    const {encoder, openDecodedCheck} = this.options
+    for await (const texts of readObjects(input, limit)) {
+      // Few inputs need the code of all formats.
+      if (!encoder && texts.some((text) => text.includes('"decoded"'))) this.checkDecoded ??= await openDecodedCheck?.()
+      yield texts
+    }
   }
 
   /** The unit of stdin; undefined for a single body. */
@@ -128,7 +124,8 @@ export class Composer {
     if (this.subject!.dynamic) checkSubject(subject, 'subject')
     const data = this.data(body, count)
     const {encoder} = this.options
-    return {subject, headers: this.headers.render(values), data: encoder?.encode(data, subject) ?? data}
+    const headers = this.headers.render(values)
+    return {subject, headers, data: encoder?.encode(data, subject, headers) ?? data}
   }
 
   private data(body: Buffer | undefined, count: number): Uint8Array {
@@ -142,19 +139,28 @@ export class Composer {
    * added.
    */
   private replay(json: string, count: number): Outgoing & {time?: number} {
-    const record = decodeRecord(json, this.subject?.render({count}))
+    const {encoder, timed} = this.options
+    const record = decodeRecord(json, this.subject?.render({count}), encoder !== undefined)
     const subject = checkSubject(this.subject?.render({count}) ?? record.subject, 'subject')
     const more = this.headers.render({count})
-    const headers = more ? [...(record.headers ?? []), ...more] : record.headers
-    if (!this.options.timed) return {subject, headers, data: record.data}
+    const own = encoder ? withoutBodyHeaders(record.headers) : record.headers
+    const headers = more ? [...(own ?? []), ...more] : own
+    if (record.hasDecoded) this.checkDecoded?.(record, readDecoded(json))
+    const data = encoder ? encodeRecordBody(encoder, {...record, subject, headers}, json) : record.data
+    if (!timed) return {subject, headers, data}
+
     const time = Date.parse(String(record.time))
     if (Number.isNaN(time)) throw new CliError('"time" is missing or not a time, and --pace needs it')
-    return {subject, headers, data: record.data, time}
+    return {subject, headers, data, time}
   }
 }
 
-/** Adds headers that were not given. */
-function withDefaults(given: HeaderList, defaults: HeaderList = []): HeaderList {
-  const names = given.map(([name]) => name.toLowerCase())
-  return [...given, ...defaults.filter(([name]) => !names.includes(name.toLowerCase()))]
+/** Reads the record again, because only this field can have numbers that must stay exact. */
+const readDecoded = (json: string): unknown => (parseJson(json) as {decoded?: unknown}).decoded
+
+/** Encodes `decoded` if a record has it, and otherwise its body. */
+function encodeRecordBody(encoder: BodyEncoder, {subject, headers, data, hasDecoded}: Recorded, json: string) {
+  if (!hasDecoded) return encoder.encode(data, subject, headers)
+  if (!encoder.hasFormat) throw new CliError('"decoded" needs a format in --encode', {hint: 'for example json,gzip'})
+  return encoder.encode(Buffer.from(toJson(readDecoded(json))), subject, headers)
 }

@@ -3,8 +3,12 @@ import {jsonProblem} from '../json-file.ts'
 import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 import {valuesByName} from './record.ts'
 
-/** `time` is that of the record, if it has one. */
-export type Recorded = Message & {time?: unknown}
+export type Recorded = Message & {
+  /** That of the record, if it has one. */
+  time?: unknown
+  /** Whether the record has the field that --decode adds. */
+  hasDecoded?: boolean
+}
 
 type Fields = Record<string, unknown>
 
@@ -16,10 +20,17 @@ const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
  * `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
  *
  * @param defaultSubject for a record without a subject
+ * @param usesDecoded whether `decoded` can take the place of the body
  * @throws CliError, also if the record has no body
  */
-export function decodeRecord(json: string, defaultSubject?: string): Recorded {
+export function decodeRecord(json: string, defaultSubject?: string, usesDecoded = false): Recorded {
   const record = parseObject(json) as Fields
+  if (record.decoded === undefined) return readRecord(record, defaultSubject)
+  const empty = record.key === undefined ? {data: ''} : {value: ''}
+  return {...readRecord(usesDecoded ? {...empty, ...record} : record, defaultSubject), hasDecoded: true}
+}
+
+function readRecord(record: Fields, defaultSubject?: string): Recorded {
   if (record.type === GET_RESPONSE) return readResponse(record, defaultSubject)
   if (isStored(record)) return readStored(record, defaultSubject)
   if (isEntry(record)) return readEntry(record, defaultSubject)

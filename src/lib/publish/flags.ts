@@ -1,7 +1,8 @@
 import {UsageError} from '../errors.ts'
 import {count, duration, emptyIsNone, Flags, type Given, header, text, valueFlag} from '../flags.ts'
 import type {Requirement} from '../jetstream/requirements.ts'
-import {encodeFlags, type Numbered} from '../message/composer.ts'
+import type {Numbered} from '../message/composer.ts'
+import {encodeFlags} from '../message/encoding.ts'
 import {type HeaderList, parseHeaders} from '../message/headers.ts'
 import {readsStdin} from '../message/stdin.ts'
 import {checkSubject} from '../message/subject.ts'
@@ -143,8 +144,6 @@ export const contradictions: Contradictions<PublishFlags> = {
   // A batch is sent at once, and stored as a whole or not at all.
   atomic: ['keep-going', 'sleep', 'pace'],
   sleep: ['pace'],
-  // The bodies of records are already encoded.
-  encode: ['ndjson'],
 }
 
 /**

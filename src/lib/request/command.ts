@@ -2,8 +2,9 @@ import type {Decoder} from '../bodies/decoder.ts'
 import {decodeFlags} from '../bodies/flags.ts'
 import {NatsCommand} from '../command.ts'
 import {CliError, ExitCode} from '../errors.ts'
-import {count, emptyIsNone, Flags, type Given, header} from '../flags.ts'
-import {Composer, encodeFlags} from '../message/composer.ts'
+import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../flags.ts'
+import {Composer} from '../message/composer.ts'
+import {encodeFlags} from '../message/encoding.ts'
 import type {Message} from '../message/headers.ts'
 import {Translation} from '../message/program.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../message/record.ts'
@@ -24,6 +25,7 @@ export const requestFlags = {
   }),
   ...encodeFlags,
   ...decodeFlags,
+  'reply-schema': repeatable('FILE[:MESSAGE]', 'Schema of the replies, if it is not that of the request'),
   'send-on': Flags.string({
     options: ['newline', 'eof'],
     default: 'eof',
@@ -51,7 +53,7 @@ export type ExchangeOptions = RequestOptions & {
 
 /** Base class of commands that send requests and print the replies. */
 export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: number}> {
-  static override contradictions: Contradictions<typeof requestFlags>[] = [{translate: ['decode']}]
+  static override contradictions: Contradictions<typeof requestFlags>[] = [{translate: ['decode', 'reply-schema']}]
 
   /** Reads the command line. @throws UsageError */
   protected async requestsOf(subject: string, body: string | undefined, flags: RequestFlags): Promise<Requests> {
@@ -67,9 +69,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       encoder: flags.encode === undefined ? undefined : await this.encoder(flags),
     })
     if (translate !== undefined) return {composer, translation: new Translation(translate), count, raw}
-    // A schema for the requests alone needs no --decode.
-    const schema = flags.encode !== undefined && flags.decode === undefined ? undefined : flags.schema
-    const {decoder} = await this.printing({raw, decode: flags.decode, schema}, 'message')
+    const {decoder} = await this.printing({...flags, schema: await chooseReplySchemas(flags)}, 'message')
     return {composer, decoder, count, raw}
   }
 
@@ -134,4 +134,18 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     if (this.jsonOutput) write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
     else this.log(renderBody(message.data, {raw}))
   }
+}
+
+/** Of two schemas that are for all messages, the first is for the request, and the second for the replies. */
+async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
+  const {encode, decode, schema, 'reply-schema': ofReplies} = flags
+  if (ofReplies || encode === undefined || !schema) return ofReplies ?? schema
+  // A schema for the requests alone needs no --decode.
+  if (decode === undefined) return undefined
+
+  const {isSpecific, parseSchemaFlag} = await import('../bodies/schema-flag.ts')
+  const general = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
+  const isAvro = (text = '') => /\.(avsc|json)(:|$)/i.test(text)
+  const hasSecond = general.length > 1 && isAvro(general[0]) === isAvro(general[1])
+  return hasSecond ? schema.toSpliced(schema.indexOf(general[0]!), 1) : schema
 }

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../errors.ts'
+import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
 import {encodeHeaders, fromMsg, type HeaderList, type Message, parseHeaders} from '../message/headers.ts'
 import {headerBlockOf} from '../message/outgoing.ts'
 import {runProgram, splitCommand} from '../message/program.ts'
@@ -112,7 +113,7 @@ function sendable({data, headers, problem}: Answer, reply: string, limit: number
 }
 
 /** Without a body and a command, the request is returned. */
-type AnswerOptions = {body?: string; command?: string; echo?: boolean; header?: string[]}
+type AnswerOptions = {body?: string; command?: string; echo?: boolean; header?: string[]; encoder?: BodyEncoder}
 
 export type Answer = {
   data: Uint8Array
@@ -131,7 +132,11 @@ export const MAX_COMMANDS = 16
 const MAX_VARIABLE_SIZE = 128 * 1024 - 64
 
 /** Compiles the templates for replies. @throws UsageError for invalid or contradicting options */
-export function compileAnswer({body, command, echo, header}: AnswerOptions): Answerer {
+export function compileAnswer(options: AnswerOptions): Answerer {
+  return encodeAnswers(compileBody(options), options.encoder)
+}
+
+function compileBody({body, command, echo, header, encoder}: AnswerOptions): Answerer {
   if (body !== undefined && (command !== undefined || echo))
     throw new UsageError(`a body and --${echo ? 'echo' : 'command'} contradict each other`, 'give one of them')
   const own = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
@@ -141,7 +146,7 @@ export function compileAnswer({body, command, echo, header}: AnswerOptions): Ans
       data: request.data,
       headers: [
         ['NATS-Reply-Counter', String(count)],
-        ...(request.headers ?? []),
+        ...(encoder ? withoutBodyHeaders(request.headers) : (request.headers ?? [])),
         ...(own.render({count, request}) ?? []),
       ],
     })
@@ -150,6 +155,25 @@ export function compileAnswer({body, command, echo, header}: AnswerOptions): Ans
     data: Buffer.from(template.render({count, request})),
     headers: own.render({count, request}),
   })
+}
+
+/** Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that nobody waits. */
+function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answerer {
+  if (!encoder) return answer
+  const encode = (reply: Answer, {subject}: Message): Answer => {
+    if (reply.problem) return reply
+    const headers = addMissingHeaders(reply.headers ?? [], encoder.headers)
+    try {
+      return {headers, data: encoder.encode(reply.data, subject, headers)}
+    } catch (error) {
+      const {message} = error as Error
+      return {data: Buffer.alloc(0), headers: serviceError(500, 'the reply could not be encoded'), problem: message}
+    }
+  }
+  return (request, count, signal) => {
+    const reply = answer(request, count, signal)
+    return reply instanceof Promise ? reply.then((found) => encode(found, request)) : encode(reply, request)
+  }
 }
 
 /**

@@ -32,6 +32,9 @@ export const emptyContext = {
   windows_ca_certs_match: null as string[] | null,
   /** The default of `--decode`. Not a setting of the Go client, which ignores it. */
   decode: '',
+  /** The defaults of `--schema` and `--import-path`, with absolute paths. */
+  schema: [] as string[],
+  import_path: [] as string[],
   /** Whether commands that write or delete are refused. The Go client ignores this, too. */
   read_only: false,
 }
@@ -46,8 +49,13 @@ export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
 
 /** Writes a context like the Go client, which escapes &, <, > and ends the file without a newline. */
 export function contextToText(context: Context): string {
-  const {decode, read_only, ...settings} = {...emptyContext, ...context}
-  const own = {decode: decode || undefined, read_only: read_only || undefined}
+  const {decode, schema, import_path, read_only, ...settings} = {...emptyContext, ...context}
+  const own = {
+    decode: decode || undefined,
+    schema: schema.length > 0 ? schema : undefined,
+    import_path: import_path.length > 0 ? import_path : undefined,
+    read_only: read_only || undefined,
+  }
   const text = JSON.stringify({...settings, ...own}, undefined, 2)
   return text.replace(/[&<>\u2028\u2029]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
@@ -75,14 +83,18 @@ export function contextFromText(
   throw fail(`, line ${before.split('\n').length}: "${wrong}" must be ${TYPES[wrong] ?? 'text'}`)
 }
 
+const LISTS = ['windows_ca_certs_match', 'schema', 'import_path']
+
 const TYPES: {[key: string]: string} = {
   windows_ca_certs_match: 'a list of texts, or null',
+  schema: 'a list of texts',
+  import_path: 'a list of texts',
   tls_first: 'true or false',
   read_only: 'true or false',
 }
 
 const hasType = (key: keyof Context, value: unknown): boolean =>
-  key === 'windows_ca_certs_match'
+  LISTS.includes(key)
     ? Array.isArray(value) && value.every((item) => typeof item === 'string')
     : typeof value === typeof emptyContext[key]
 
