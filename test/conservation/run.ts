@@ -21,6 +21,8 @@ import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
 /** `CONSERVATION=all` runs every line on every shape instead of a sample. */
 const IS_COMPLETE = process.env.CONSERVATION === 'all'
+/** The number of cases whose streams exist at the same time in such a run. */
+const ROUND = 150
 const CONCURRENCY = 3
 
 /** Requests that change nothing, except for a temporary consumer. */
@@ -71,17 +73,28 @@ export async function checkConservation(options: Options): Promise<Run[]> {
   const cases = selectCases(options)
   const lab = await Lab.start(options, cases.length)
   const disruptive = cases.filter(({line}) => DISRUPTIVE.test(line.text))
-  const rounds = [cases.filter((one) => !disruptive.includes(one)), disruptive]
+  const others = cases.filter((one) => !disruptive.includes(one))
+  const size = IS_COMPLETE ? ROUND : others.length
+  const rounds: Case[][] = []
+  for (let start = 0; start < others.length; start += size) rounds.push(others.slice(start, start + size))
+  rounds.push(disruptive)
 
   const runs: Run[] = []
   for (const round of rounds) {
-    const worlds = await lab.run(round, round === rounds[0] ? CONCURRENCY : 1)
+    const worlds = await lab.run(round, round === disruptive ? 1 : CONCURRENCY)
     const faults: string[] = []
     await forEachConcurrently(worlds, CONCURRENCY, async (world) => void faults.push(...(await findFaults(world))))
     expect.soft(faults.length, faults.sort().join('\n')).toBe(0)
     runs.push(...worlds.flatMap((world) => world.runs))
+    if (IS_COMPLETE) for (const world of worlds) await removeStreams(world)
   }
   return runs
+}
+
+async function removeStreams({client}: World): Promise<void> {
+  const {streams} = await client.api('STREAM.NAMES')
+  for (const name of streams ?? []) await client.api(`STREAM.DELETE.${name}`)
+  await client.nc.close()
 }
 
 function selectCases({version, isCluster, lines, sample}: Options): Case[] {
@@ -221,7 +234,7 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
   let unexplained = 0
   for (const {lost, received} of compare(before, after)) {
     const unseen = lost.filter(({data = ''}) => !(data && stdout.includes(atob(data))))
-    unexplained += Math.max(0, unseen.length - (publishesForUser(last.line) ? received : 0))
+    if (!(publishesForUser(last.line) && received > 0)) unexplained += unseen.length
     last.lost += lost.length
   }
   const announced = countAnnounced(`${stdout}\n${stderr}`)

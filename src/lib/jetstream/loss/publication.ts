@@ -18,6 +18,8 @@ export type Publication = {
   messages: number
   /** Bytes of the headers and body of each message. */
   size: number
+  /** The stream that copies the messages from a source, if they are not published. */
+  copiedBy?: StreamInfo
 }
 
 export type Limit = 'max_msgs' | 'max_bytes' | 'max_msgs_per_subject'
@@ -57,9 +59,10 @@ export function estimatePublication(
   removed = new Map<string, Publication[]>(),
 ): Promise<StreamEffect[]> {
   const arrivals = new Map<StreamInfo, Arrival>()
-  for (const {subject: published, messages, size} of publications) {
+  for (const {subject: published, messages, size, copiedBy} of publications) {
     if (messages === 0) continue
-    for (const {stream, subject, addedBytes, isCertain} of routes.find(published)) {
+    const destinations = copiedBy ? routes.findFrom(copiedBy, published) : routes.find(published)
+    for (const {stream, subject, addedBytes, isCertain} of destinations) {
       const arrival = arrivals.get(stream) ?? {added: [], isCertain: true}
       arrival.added.push({subject, messages, size: size + addedBytes + estimateOverhead(stream.config, subject)})
       arrival.isCertain &&= isCertain
@@ -70,11 +73,6 @@ export function estimatePublication(
   return mapConcurrently([...arrivals], 4, ([stream, arrival]) =>
     estimateEffect(routes.api, stream, arrival, removed.get(stream.config.name) ?? []),
   )
-}
-
-/** What happens in one stream that stores some new messages on these subjects. */
-export function estimateArrival(api: JetStreamApi, stream: StreamInfo, added: Publication[]): Promise<StreamEffect> {
-  return estimateEffect(api, stream, {added, isCertain: true}, [])
 }
 
 type Arrival = {added: Publication[]; isCertain: boolean}

@@ -68,7 +68,16 @@ export class Routes {
 
   /** The streams that store messages on a subject, which may have wildcards. Those that acknowledge them come first. */
   find(subject: string): Destination[] {
-    const found = this.findListeners(subject, {isCertain: true, addedBytes: 0})
+    return this.follow(this.findListeners(subject, {isCertain: true, addedBytes: 0}))
+  }
+
+  /** A stream that gets a message from one of its sources, and the streams that get it from there. */
+  findFrom(stream: StreamInfo, subject: string): Destination[] {
+    return this.follow(enter(stream, subject, {isCertain: true, addedBytes: 0}))
+  }
+
+  /** Adds the streams that copy from these, or store what they republish. */
+  private follow(found: Destination[]): Destination[] {
     const taken = new Set<string>()
     // The list grows while it is read.
     for (const from of found) {
