@@ -89,9 +89,9 @@ async function giveUp({nc, api}: Client): Promise<void> {
   await until(async () => (await api('STREAM.INFO.DEAD_LETTERS')).state.messages === DEAD)
 }
 
-async function createJobs({createStream, storeNumbers}: Client): Promise<void> {
+async function createJobs({createStream, store}: Client): Promise<void> {
   await createStream('JOBS', {retention: 'workqueue', storage: 'memory'})
-  await storeNumbers('jobs.new', 4)
+  await store(Array.from({length: 4}, (_, i) => ({subject: 'jobs.new', body: `job-${i}`})))
 }
 
 async function createBuckets({nc, createStream, store}: Client, {history = 5}: Shape): Promise<void> {
@@ -106,6 +106,6 @@ async function createBuckets({nc, createStream, store}: Client, {history = 5}: S
   await (await new Kvm(nc).open('CONFIG')).delete('old')
 
   const files = await new Objm(nc).open('FILES')
-  for (const name of ['report.pdf', '0', 'old']) await files.putBlob({name}, Buffer.from(name))
+  for (const name of ['report.pdf', '0', 'old']) await files.putBlob({name}, Buffer.from(`content of ${name}`))
   await files.delete('old')
 }
