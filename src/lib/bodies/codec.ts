@@ -17,6 +17,8 @@ export type Codec = {
   inspect?(body: Buffer): unknown
   /** The type of that value, if a schema describes it. */
   type?: ValueType
+  /** The codec of another type of the same schema, or undefined if the schema has no such type. */
+  withType?(name: string): Codec | undefined
   encode(value: unknown): Uint8Array
   /** Whether an empty body is a value, such as a message without fields. */
   mayBeEmpty?: boolean

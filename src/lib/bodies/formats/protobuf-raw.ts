@@ -1,0 +1,104 @@
+import {isUtf8} from 'node:buffer'
+import {toInteger} from '../../integers.ts'
+import type {Codec} from '../codec.ts'
+import {checkDepth, joinHalves, Reader, ValueCounter, WireType} from './protobuf/reader.ts'
+
+/** Protobuf without a schema: the fields by number, as `protoc --decode_raw` shows them. */
+export const rawProtobuf: Codec = {
+  name: 'protobuf',
+  mayBeEmpty: true,
+  decode: (body) => new RawDecoder(body).readMessage(0, 1),
+  encode() {
+    throw new Error('it needs a schema; add --schema order.proto:shop.Order')
+  },
+}
+
+/** Checks whether bytes are a message. Most texts are not, and an exception for each would be slow. */
+class Probe extends Reader {
+  private isValid = true
+
+  isMessage(start: number, end: number, depth: number): boolean {
+    this.position = start
+    this.end = end
+    this.isValid = true
+    this.skipMessage(0, depth)
+    return this.isValid
+  }
+
+  protected override fail(): number {
+    this.isValid = false
+    this.position = this.end
+    return 0
+  }
+}
+
+class RawDecoder {
+  private readonly reader: Reader
+  private readonly probe: Probe
+  private readonly counter = new ValueCounter()
+
+  constructor(body: Buffer) {
+    this.reader = new Reader(body)
+    this.probe = new Probe(body)
+  }
+
+  /** A field that occurs several times becomes a list. */
+  readMessage(group: number, depth: number): object {
+    checkDepth(depth)
+    const {reader} = this
+    // An object that is assigned the key 1000 reserves memory for all smaller ones, unless it has a very large key.
+    const fields: {[number: number]: unknown} = {[SPARSE_KEY]: undefined}
+    delete fields[SPARSE_KEY]
+
+    for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
+      this.counter.add()
+      const value = this.readValue(tag, depth)
+      const earlier = fields[tag >>> 3]
+      if (Array.isArray(earlier)) earlier.push(value)
+      else fields[tag >>> 3] = earlier === undefined ? value : [earlier, value]
+    }
+    return fields
+  }
+
+  private readValue(tag: number, depth: number): unknown {
+    const {reader} = this
+    switch (tag & 7) {
+      case WireType.Varint: {
+        const value = joinHalves(reader.readVarint(), reader.high >>> 0)
+        return typeof value === 'bigint' ? toInteger(value) : value
+      }
+      case WireType.Fixed32:
+        return `0x${toHex(reader.bytes.readInt32LE(reader.advance(4)))}`
+      case WireType.Fixed64: {
+        const low = reader.readFixed64()
+        return `0x${toHex(reader.high)}${toHex(low)}`
+      }
+      case WireType.Length:
+        return this.readBytes(depth)
+      case WireType.StartGroup:
+        return this.readMessage(tag >>> 3, depth + 1)
+      default:
+        // Fails, because no value has this wire type.
+        return reader.skip(tag, depth)
+    }
+  }
+
+  /** A message if the bytes can be read as one, otherwise text or base64. */
+  private readBytes(depth: number): unknown {
+    const {reader, probe} = this
+    const outerEnd = reader.enter()
+    const {position, end} = reader
+    const isMessage = position < end && probe.isMessage(position, end, depth)
+    const value = isMessage ? this.readMessage(0, depth + 1) : toText(reader.bytes.subarray(position, end))
+
+    reader.position = end
+    reader.end = outerEnd
+    return value
+  }
+}
+
+const SPARSE_KEY = 2 ** 30
+
+const toText = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
+
+const toHex = (bits: number): string => (bits >>> 0).toString(16).padStart(8, '0')

@@ -1,0 +1,176 @@
+import {toInteger} from '../../../integers.ts'
+import {quote} from '../../../secrets.ts'
+import {type Field, type FieldType, type FindType, getField, type MessageType, NULL_VALUE} from './model.ts'
+import {Notes} from './notes.ts'
+import {shortenFloat} from './numbers.ts'
+import {createDefault, MessageReader, type Values} from './read.ts'
+import {checkDepth, ValueCounter} from './reader.ts'
+import {printDuration, printFieldMask, printTimestamp, type Time} from './text-forms.ts'
+
+/**
+ * `json` is the JSON format of Protobuf, and `defaults` adds the fields that have their default value. `inspect` also
+ * adds the names of the schema, and has 64-bit integers as numbers.
+ */
+export type DecodeMode = 'json' | 'defaults' | 'inspect'
+
+type JsonObject = {[name: string]: unknown}
+
+/** Converts one body to JSON. */
+export class BodyDecoder {
+  private readonly mode: DecodeMode
+  private readonly findType: FindType
+  private readonly counter = new ValueCounter()
+  private readonly notes = new Notes()
+
+  constructor(mode: DecodeMode, findType: FindType) {
+    this.mode = mode
+    this.findType = findType
+  }
+
+  decode(type: MessageType, body: Buffer, note?: (text: string) => void): unknown {
+    const reader = new MessageReader(body, this.counter, this.notes)
+    const values = reader.read(type, 1)
+    // Nearly all bytes can be read as any message.
+    if (body.length > 0 && !reader.hasKnownField) throw new Error('it has none of its fields')
+
+    const result = this.convertMessage(type, values, 1)
+    const missing = note && this.notes.describe()
+    if (missing) note(missing)
+    return result
+  }
+
+  private convertMessage(type: MessageType, values: Values, depth: number): unknown {
+    checkDepth(depth)
+    switch (type.form) {
+      case undefined:
+        return this.convertFields(type, values, depth, {})
+      case 'timestamp':
+        return printTimestamp(toTime(values))
+      case 'duration':
+        return printDuration(toTime(values))
+      case 'fieldMask':
+        return printFieldMask((values.paths ?? []) as string[])
+      case 'wrapper':
+        return this.convertField(getField(type, 1), values, depth)
+      case 'value':
+        return this.convertJsonValue(type, values, depth)
+      case 'any':
+        return this.convertAny(values, depth)
+    }
+  }
+
+  private convertFields(type: MessageType, values: Values, depth: number, result: JsonObject): JsonObject {
+    const missing = type.required.find(({name}) => values[name] === undefined)
+    if (missing) throw new Error(`the required field ${missing.name} of ${type.name} is missing`)
+
+    for (const field of this.listShownFields(type, values)) {
+      const value = this.convertField(field, values, depth)
+      assign(result, field.jsonName, value)
+
+      const hasSecondName = this.mode === 'inspect' && field.name !== field.jsonName
+      if (hasSecondName && type.byJsonName.get(field.name) === field) {
+        Object.defineProperty(result, field.name, {value})
+      }
+    }
+    return result
+  }
+
+  /** In the order of the schema. The time does not depend on the number of optional fields that are absent. */
+  private listShownFields(type: MessageType, values: Values): Field[] {
+    const hasDefaults = this.mode !== 'json'
+    const fields = hasDefaults ? [...type.withoutPresence] : []
+    let isSorted = true
+    for (const name of Object.keys(values)) {
+      const field = type.byName.get(name)
+      const value = values[name]
+      if (!field || value === undefined) continue
+      if (!field.hasPresence && (hasDefaults || isDefault(value))) continue
+
+      isSorted &&= field.index > (fields.at(-1)?.index ?? -1)
+      fields.push(field)
+    }
+    return isSorted ? fields : fields.sort((a, b) => a.index - b.index)
+  }
+
+  private convertField(field: Field, values: Values, depth: number): unknown {
+    const {type} = field
+    const value = values[field.name]
+    if (value === undefined) this.counter.add()
+    if (field.isRepeated) return ((value ?? []) as unknown[]).map((item) => this.convertValue(type, item, depth))
+    if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
+
+    const map: JsonObject = {}
+    for (const [key, item] of (value ?? []) as Map<string, unknown>) {
+      assign(map, key, this.convertValue(type, item, depth))
+    }
+    return map
+  }
+
+  private convertValue(type: FieldType, value: unknown, depth: number): unknown {
+    switch (type.kind) {
+      case 'string':
+        return value
+      case 'message':
+        return this.convertMessage(type, value as Values, depth + 1)
+      case 'enum':
+        if (type.name === NULL_VALUE && value === 0) return null
+        return type.names.get(value as number) ?? value
+      case 'int64':
+      case 'uint64':
+      case 'sint64':
+      case 'fixed64':
+      case 'sfixed64':
+        if (this.mode !== 'inspect') return String(value)
+        return typeof value === 'bigint' ? toInteger(value) : value
+      case 'float':
+        return Number.isFinite(value) ? shortenFloat(value as number) : String(value)
+      case 'double':
+        return Number.isFinite(value) ? value : String(value)
+      case 'bytes':
+        return (value as Buffer).toString('base64')
+      default:
+        return value
+    }
+  }
+
+  /** A google.protobuf.Value. */
+  private convertJsonValue(type: MessageType, values: Values, depth: number): unknown {
+    const field = type.fields.find(({name}) => values[name] !== undefined)
+    if (!field || field.name === 'null_value') return null
+
+    // As text, it would be read as a string_value.
+    const isUnprintable = field.name === 'number_value' && !Number.isFinite(values.number_value)
+    if (isUnprintable) throw new Error(`a ${type.name} is ${values.number_value}, which JSON does not have`)
+    return this.convertField(field, values, depth)
+  }
+
+  private convertAny(any: Values, depth: number): JsonObject {
+    const url = (any.type_url ?? '') as string
+    const bytes = (any.value ?? Buffer.alloc(0)) as Buffer
+    if (url === '' && bytes.length === 0) return {}
+
+    const type = this.findType(url)
+    if (!type) {
+      this.notes.add(`has an Any of the type ${quote(url)}, which the schema lacks, and shows its bytes as "@value"`)
+      return {'@type': url, '@value': bytes.toString('base64')}
+    }
+
+    const values = new MessageReader(bytes, this.counter, this.notes).read(type, depth + 1)
+    if (type.form) return {'@type': url, value: this.convertMessage(type, values, depth + 1)}
+    return this.convertFields(type, values, depth + 1, {'@type': url})
+  }
+}
+
+const toTime = ({seconds = 0, nanos = 0}: Values): Time => ({seconds: Number(seconds), nanos: Number(nanos)})
+
+/** For fields without presence, which are never messages. -0 is no default. */
+function isDefault(value: unknown): boolean {
+  if (typeof value === 'object') return (value as {length?: number}).length === 0
+  return value === '' || value === false || Object.is(value, 0)
+}
+
+/** Assigning to __proto__ would change the prototype instead. */
+function assign(object: JsonObject, key: string, value: unknown): void {
+  if (key === '__proto__') Object.defineProperty(object, key, {value, enumerable: true, writable: true})
+  else object[key] = value
+}

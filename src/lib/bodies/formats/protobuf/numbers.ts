@@ -1,0 +1,79 @@
+/** A decimal number. JSON may have any number as text. */
+const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i
+
+/** Above that of the largest double. */
+const MAX_EXPONENT = 400
+
+export const NOT_FINITE = ['NaN', 'Infinity', '-Infinity']
+
+/** The value of a decimal text is `digits` times 10 to the `exponent`. The digits have no zeros at either end. */
+type Decimal = {sign: string; digits: string; exponent: number}
+
+function parseDecimal(value: unknown): Decimal | undefined {
+  const canBeNumber = typeof value === 'number' || typeof value === 'bigint' || typeof value === 'string'
+  const match = canBeNumber && DECIMAL.exec(String(value))
+  if (!match) return undefined
+
+  const [, sign = '', whole = '', fraction = '', exponent = '0'] = match
+  const all = (whole + fraction).replace(/^0+/, '')
+  let length = all.length
+  while (all[length - 1] === '0') length--
+  if (length === 0) return {sign, digits: '0', exponent: 0}
+  return {sign, digits: all.slice(0, length), exponent: Number(exponent) - fraction.length + all.length - length}
+}
+
+/** Reads a whole number in any spelling, such as `"1.5e3"`. Undefined for all other values. */
+export function parseWholeNumber(value: unknown): bigint | undefined {
+  if (Number.isSafeInteger(value)) return BigInt(value as number)
+  const decimal = parseDecimal(value)
+  if (!decimal || decimal.exponent < 0) return undefined
+  // No type has room for the result if the exponent is cut.
+  return BigInt(decimal.sign + decimal.digits) * 10n ** BigInt(Math.min(decimal.exponent, MAX_EXPONENT))
+}
+
+/**
+ * Reads a float or double. Few fractions are exact in binary, so a number fits if the nearest value has the same digits.
+ *
+ * @returns the value, or what is wrong with it
+ */
+export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): number | string {
+  if (NOT_FINITE.includes(value as string)) return Number(value)
+  // JSON.parse returns an infinity for 1e999.
+  if (value === Infinity || value === -Infinity) return `is out of range for ${kind}`
+  const decimal = parseDecimal(value)
+  if (!decimal) return 'is not a number'
+
+  const double = Number(value)
+  const nearest = kind === 'float' ? Math.fround(double) : double
+  if (!Number.isFinite(nearest)) return `is out of range for ${kind}`
+
+  const printed = kind === 'float' ? shortenFloat(nearest) : nearest
+  const rounded = nearest.toPrecision(Math.min(decimal.digits.length, 100))
+  const isSame = (other?: Decimal) => other?.digits === decimal.digits && other.exponent === decimal.exponent
+  if ([printed, nearest, rounded].map(parseDecimal).some(isSame)) return nearest
+  return `does not fit a ${kind}; the nearest value is ${printed}`
+}
+
+/** Those that a double has exactly. */
+const POWERS_OF_TEN = Array.from({length: 23}, (_, exponent) => Number(`1e${exponent}`))
+
+/** The number with the fewest digits that is read as this float: 0.1 for 0.10000000149011612. */
+export function shortenFloat(float: number): number {
+  if (float === 0 || !Number.isFinite(float)) return float
+
+  const magnitude = Math.floor(Math.log10(Math.abs(float)))
+  // If fewer digits are enough, rounding to six finds them too, except in the smallest floats.
+  for (let digits = magnitude < -37 ? 1 : 6; digits <= 9; digits++) {
+    const scale = POWERS_OF_TEN[digits - 1 - magnitude]
+    // Arithmetic is ten times as fast as toPrecision.
+    const rounded = scale ? roundToEven(float * scale) / scale : Number(float.toPrecision(digits))
+    if (Math.fround(rounded) === float) return rounded
+  }
+  return float
+}
+
+/** Rounds halves as printf does. */
+function roundToEven(value: number): number {
+  const rounded = Math.round(value)
+  return rounded - value === 0.5 && rounded % 2 !== 0 ? rounded - 1 : rounded
+}
