@@ -1,13 +1,19 @@
 import {isUtf8} from 'node:buffer'
 import {toInteger} from '../../integers.ts'
 import type {Codec} from '../codec.ts'
+import {MAX_VALUES} from '../limits.ts'
+import {type JsonObject, setNumericKey} from './protobuf/json-object.ts'
 import {checkDepth, joinHalves, Reader, ValueCounter, WireType} from './protobuf/reader.ts'
 
 /** Protobuf without a schema: the fields by number, as `protoc --decode_raw` shows them. */
 export const rawProtobuf: Codec = {
   name: 'protobuf',
   mayBeEmpty: true,
-  decode: (body) => new RawDecoder(body).readMessage(0, 1),
+  decode(body) {
+    // Objects with numbers as keys need much memory, so count first. A field has at least two bytes.
+    if (body.length > 2 * MAX_VALUES) new RawDecoder(body).countValues(0, 1, new ValueCounter())
+    return new RawDecoder(body).readMessage(0, 1)
+  },
   encode() {
     throw new Error('it needs a schema; add --schema order.proto:shop.Order')
   },
@@ -22,7 +28,7 @@ class Probe extends Reader {
     this.end = end
     this.isValid = true
     this.skipMessage(0, depth)
-    return this.isValid
+    return this.isValid && start < end
   }
 
   protected override fail(): number {
@@ -35,27 +41,35 @@ class Probe extends Reader {
 class RawDecoder {
   private readonly reader: Reader
   private readonly probe: Probe
-  private readonly counter = new ValueCounter()
 
   constructor(body: Buffer) {
     this.reader = new Reader(body)
     this.probe = new Probe(body)
   }
 
-  /** A field that occurs several times becomes a list. */
+  countValues(group: number, depth: number, counter: ValueCounter): void {
+    checkDepth(depth)
+    const {reader, probe} = this
+    for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
+      counter.add()
+      if ((tag & 7) === WireType.StartGroup) {
+        this.countValues(tag >>> 3, depth + 1, counter)
+      } else if ((tag & 7) === WireType.Length) {
+        const outerEnd = reader.enter()
+        if (probe.isMessage(reader.position, reader.end, depth)) this.countValues(0, depth + 1, counter)
+        reader.leave(outerEnd)
+      } else {
+        reader.skip(tag, depth)
+      }
+    }
+  }
+
   readMessage(group: number, depth: number): object {
     checkDepth(depth)
     const {reader} = this
-    // An object that is assigned the key 1000 reserves memory for all smaller ones, unless it has a very large key.
-    const fields: {[number: number]: unknown} = {[SPARSE_KEY]: undefined}
-    delete fields[SPARSE_KEY]
-
+    const fields: JsonObject = {}
     for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
-      this.counter.add()
-      const value = this.readValue(tag, depth)
-      const earlier = fields[tag >>> 3]
-      if (Array.isArray(earlier)) earlier.push(value)
-      else fields[tag >>> 3] = earlier === undefined ? value : [earlier, value]
+      addField(fields, tag >>> 3, this.readValue(tag, depth))
     }
     return fields
   }
@@ -88,16 +102,19 @@ class RawDecoder {
     const {reader, probe} = this
     const outerEnd = reader.enter()
     const {position, end} = reader
-    const isMessage = position < end && probe.isMessage(position, end, depth)
+    const isMessage = probe.isMessage(position, end, depth)
     const value = isMessage ? this.readMessage(0, depth + 1) : toText(reader.bytes.subarray(position, end))
-
-    reader.position = end
-    reader.end = outerEnd
+    reader.leave(outerEnd)
     return value
   }
 }
 
-const SPARSE_KEY = 2 ** 30
+/** A field that occurs several times becomes a list. */
+function addField(fields: JsonObject, number: number, value: unknown): void {
+  const earlier = fields[number]
+  if (Array.isArray(earlier)) earlier.push(value)
+  else setNumericKey(fields, number, earlier === undefined ? value : [earlier, value])
+}
 
 const toText = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
 

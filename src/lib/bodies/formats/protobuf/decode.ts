@@ -1,8 +1,9 @@
 import {toInteger} from '../../../integers.ts'
 import {quote} from '../../../secrets.ts'
+import {type JsonObject, setKey} from './json-object.ts'
 import {type Field, type FieldType, type FindType, getField, type MessageType, NULL_VALUE} from './model.ts'
 import {Notes} from './notes.ts'
-import {shortenFloat} from './numbers.ts'
+import {shortenFloat, shortenFloats} from './numbers.ts'
 import {createDefault, MessageReader, type Values} from './read.ts'
 import {checkDepth, ValueCounter} from './reader.ts'
 import {printDuration, printFieldMask, printTimestamp, type Time} from './text-forms.ts'
@@ -13,7 +14,8 @@ import {printDuration, printFieldMask, printTimestamp, type Time} from './text-f
  */
 export type DecodeMode = 'json' | 'defaults' | 'inspect'
 
-type JsonObject = {[name: string]: unknown}
+/** The types whose values are read as JSON has them. */
+const UNCHANGED = new Set(['string', 'bool', 'int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'])
 
 /** Converts one body to JSON. */
 export class BodyDecoder {
@@ -65,7 +67,7 @@ export class BodyDecoder {
 
     for (const field of this.listShownFields(type, values)) {
       const value = this.convertField(field, values, depth)
-      assign(result, field.jsonName, value)
+      setKey(result, field.jsonName, value)
 
       const hasSecondName = this.mode === 'inspect' && field.name !== field.jsonName
       if (hasSecondName && type.byJsonName.get(field.name) === field) {
@@ -96,14 +98,21 @@ export class BodyDecoder {
     const {type} = field
     const value = values[field.name]
     if (value === undefined) this.counter.add()
-    if (field.isRepeated) return ((value ?? []) as unknown[]).map((item) => this.convertValue(type, item, depth))
+    if (field.isRepeated) return this.convertList(type, (value ?? []) as unknown[], depth)
     if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
 
     const map: JsonObject = {}
     for (const [key, item] of (value ?? []) as Map<string, unknown>) {
-      assign(map, key, this.convertValue(type, item, depth))
+      setKey(map, key, this.convertValue(type, item, depth))
     }
     return map
+  }
+
+  private convertList(type: FieldType, list: unknown[], depth: number): unknown[] {
+    if (UNCHANGED.has(type.kind)) return list
+    if (type.kind === 'double' && list.every(Number.isFinite)) return list
+    if (type.kind === 'float' && list.every(Number.isFinite)) return shortenFloats(list as number[])
+    return list.map((item) => this.convertValue(type, item, depth))
   }
 
   private convertValue(type: FieldType, value: unknown, depth: number): unknown {
@@ -135,13 +144,14 @@ export class BodyDecoder {
 
   /** A google.protobuf.Value. */
   private convertJsonValue(type: MessageType, values: Values, depth: number): unknown {
-    const field = type.fields.find(({name}) => values[name] !== undefined)
-    if (!field || field.name === 'null_value') return null
-
+    const {number_value: number} = values
     // As text, it would be read as a string_value.
-    const isUnprintable = field.name === 'number_value' && !Number.isFinite(values.number_value)
-    if (isUnprintable) throw new Error(`a ${type.name} is ${values.number_value}, which JSON does not have`)
-    return this.convertField(field, values, depth)
+    if (number !== undefined && !Number.isFinite(number)) {
+      throw new Error(`a ${type.name} is ${number}, which JSON does not have`)
+    }
+    if (values.struct_value) return this.convertField(getField(type, 5), values, depth)
+    if (values.list_value) return this.convertField(getField(type, 6), values, depth)
+    return number ?? values.string_value ?? values.bool_value ?? null
   }
 
   private convertAny(any: Values, depth: number): JsonObject {
@@ -163,14 +173,8 @@ export class BodyDecoder {
 
 const toTime = ({seconds = 0, nanos = 0}: Values): Time => ({seconds: Number(seconds), nanos: Number(nanos)})
 
-/** For fields without presence, which are never messages. -0 is no default. */
+/** For fields without presence, which are never messages. JSON prints -0 as 0, so it counts as the default. */
 function isDefault(value: unknown): boolean {
   if (typeof value === 'object') return (value as {length?: number}).length === 0
-  return value === '' || value === false || Object.is(value, 0)
-}
-
-/** Assigning to __proto__ would change the prototype instead. */
-function assign(object: JsonObject, key: string, value: unknown): void {
-  if (key === '__proto__') Object.defineProperty(object, key, {value, enumerable: true, writable: true})
-  else object[key] = value
+  return value === '' || value === false || value === 0
 }

@@ -1,5 +1,6 @@
 import protobuf from 'protobufjs'
 import {quote} from '../../../secrets.ts'
+import type {JsonObject} from './json-object.ts'
 import {
   type Field,
   type FieldType,
@@ -24,8 +25,6 @@ import {
   writeScalar,
 } from './scalars.ts'
 import {parseDuration, parseFieldMask, parseTimestamp} from './text-forms.ts'
-
-type JsonObject = {[name: string]: unknown}
 
 /** Where a value is in the body: its path for errors, and the number of messages around it. */
 type Place = {path: string; depth: number}

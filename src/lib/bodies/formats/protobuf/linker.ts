@@ -90,7 +90,7 @@ export class Linker {
       const field = this.attempt(() => this.linkField(declaration))
       if (field instanceof CliError) continue
       const name = `[${declaration.name}]`
-      extensions.set(name, {...field, name, jsonName: name, hasPresence: !field.isRepeated})
+      extensions.set(name, {...field, name, jsonName: name, hasPresence: true})
     }
 
     // Files of a folder that are never compiled together can use the same number.

@@ -54,7 +54,7 @@ export class Names {
     throw explainMissingType(typeName, field, file)
   }
 
-  /** Looks in the scope and those around it, as protoc does. Types that are not imported count only after all others. */
+  /** Looks in the scope and those around it, as protoc does. Types that are not imported come last. */
   private lookUp(typeName: string, scope: string, file: ProtoFile): Declaration | undefined {
     const candidates = listFullNames(typeName, scope).flatMap((name) => this.findExact(name))
     const isDirect = (type: Declaration) => type.file === file || file.imports.includes(type.file)

@@ -32,7 +32,7 @@ export function parseWholeNumber(value: unknown): bigint | undefined {
 }
 
 /**
- * Reads a float or double. Few fractions are exact in binary, so a number fits if the nearest value has the same digits.
+ * Reads a float or double. Few fractions are exact in binary, so one fits if the nearest value has the same digits.
  *
  * @returns the value, or what is wrong with it
  */
@@ -40,6 +40,7 @@ export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): nu
   if (NOT_FINITE.includes(value as string)) return Number(value)
   // JSON.parse returns an infinity for 1e999.
   if (value === Infinity || value === -Infinity) return `is out of range for ${kind}`
+  if (typeof value === 'number' && kind === 'double') return value
   const decimal = parseDecimal(value)
   if (!decimal) return 'is not a number'
 
@@ -48,6 +49,8 @@ export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): nu
   if (!Number.isFinite(nearest)) return `is out of range for ${kind}`
 
   const printed = kind === 'float' ? shortenFloat(nearest) : nearest
+  if (printed === value) return nearest
+
   const rounded = nearest.toPrecision(Math.min(decimal.digits.length, 100))
   const isSame = (other?: Decimal) => other?.digits === decimal.digits && other.exponent === decimal.exponent
   if ([printed, nearest, rounded].map(parseDecimal).some(isSame)) return nearest
@@ -72,8 +75,14 @@ export function shortenFloat(float: number): number {
   return float
 }
 
+/** Changes the list: `map` would allocate each number separately. */
+export function shortenFloats(floats: number[]): number[] {
+  for (let i = 0; i < floats.length; i++) floats[i] = shortenFloat(floats[i] ?? 0)
+  return floats
+}
+
 /** Rounds halves as printf does. */
 function roundToEven(value: number): number {
-  const rounded = Math.round(value)
+  const rounded = Math.floor(value + 0.5)
   return rounded - value === 0.5 && rounded % 2 !== 0 ? rounded - 1 : rounded
 }

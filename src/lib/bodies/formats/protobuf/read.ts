@@ -40,15 +40,20 @@ export class MessageReader {
 
   /**
    * @param group the number of the field if the message is a group, otherwise 0
-   * @param values those of an earlier part of the same message
+   * @param earlier the values of an earlier part of the same message
    */
-  read(type: MessageType, depth: number, group = 0, values = createValues()): Values {
+  read(type: MessageType, depth: number, group = 0, earlier?: Values): Values {
     checkDepth(depth)
     const {reader} = this
+    const values = earlier ?? createValues()
+    let isEmpty = earlier === undefined
+
     for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
       this.counter.add()
       const field = type.byNumber.get(tag >>> 3)
       if (field && this.readField(field, tag & 7, values, depth)) {
+        if (field.oneof && !isEmpty) clearOtherMembers(field, values)
+        isEmpty = false
         this.hasKnownField = true
         continue
       }
@@ -68,7 +73,7 @@ export class MessageReader {
       return isPacked
     }
 
-    if (field.keyType) this.readEntry(field, field.keyType.kind, values, depth)
+    if (field.keyType) this.readEntry(field, field.keyType, values, depth)
     else if (field.isRepeated) this.readItem(field, values, depth)
     else this.readSingle(field, values, depth)
     return true
@@ -76,14 +81,7 @@ export class MessageReader {
 
   private readSingle(field: Field, values: Values, depth: number): void {
     const value = this.readValue(field, depth, values[field.name])
-    if (!this.isValid(field, value)) return
-
-    if (field.oneof) {
-      for (const {name} of field.oneof) {
-        if (values[name] !== undefined) values[name] = undefined
-      }
-    }
-    values[field.name] = value
+    if (this.isValid(field, value)) values[field.name] = value
   }
 
   private readItem(field: Field, values: Values, depth: number): void {
@@ -100,42 +98,60 @@ export class MessageReader {
     const {reader} = this
     values[field.name] ??= []
     const list = values[field.name] as unknown[]
+    const isEnum = field.type.kind === 'enum'
+    const kind = isEnum ? 'int32' : (field.type.kind as ScalarName)
 
     const outerEnd = reader.enter()
+    if (kind === 'float' || kind === 'double') this.readFloatingPoints(kind === 'float' ? 4 : 8, list)
     while (reader.position < reader.end) {
       this.counter.add()
-      const value = this.readValue(field, 0)
-      if (this.isValid(field, value)) list.push(value)
+      const value = this.readScalar(kind, field)
+      if (!isEnum || this.isValid(field, value)) list.push(value)
     }
-    reader.end = outerEnd
+    reader.leave(outerEnd)
   }
 
-  private readEntry(field: Field, keyKind: ScalarName, values: Values, depth: number): void {
+  /** Reads all complete numbers. Such lists are often long, and this loop is faster than the general one. */
+  private readFloatingPoints(size: 4 | 8, list: unknown[]): void {
     const {reader} = this
-    const keyType = {kind: keyKind}
+    const count = Math.floor((reader.end - reader.position) / size)
+    this.counter.add(count)
+
+    const view = new DataView(reader.bytes.buffer, reader.bytes.byteOffset + reader.advance(count * size), count * size)
+    for (let i = 0; i < count; i++) list.push(size === 4 ? view.getFloat32(i * 4, true) : view.getFloat64(i * 8, true))
+  }
+
+  private readEntry(field: Field, keyType: {kind: ScalarName}, values: Values, depth: number): void {
+    const {reader} = this
     let key = createDefault(keyType)
     let value: unknown
+    let parts = 0
+    const keyTag = 8 + getWireType(keyType)
+    const valueTag = 16 + getWireType(field.type)
 
     const outerEnd = reader.enter()
     for (let tag = reader.nextTag(0); tag !== 0; tag = reader.nextTag(0)) {
-      if (tag === 8 + getWireType(keyType)) {
-        key = this.readScalar(keyKind, field)
-      } else if (tag === 16 + getWireType(field.type)) {
+      // The entry is counted already, but it can repeat its key and value.
+      if (++parts > 2) this.counter.add()
+      if (tag === keyTag) {
+        key = this.readScalar(keyType.kind, field)
+      } else if (tag === valueTag) {
         value = this.readValue(field, depth, value)
       } else {
         reader.skip(tag, depth)
         this.notes.add(`is shown without parts of the map ${field.name}, which have another type`)
       }
     }
-    reader.end = outerEnd
+    reader.leave(outerEnd)
 
     value ??= createDefault(field.type)
     if (!this.isValid(field, value)) return
-    values[field.name] ??= new Map()
-    const map = values[field.name] as Map<string, unknown>
-    if (map.has(String(key)))
-      this.notes.add(`has a key twice in the map ${field.name}, and is shown with the last value`)
+
+    const map = (values[field.name] ?? new Map()) as Map<string, unknown>
+    const {size} = map
+    if (size === 0) values[field.name] = map
     map.set(String(key), value)
+    if (map.size === size) this.notes.add(`has a key twice in the map ${field.name}, and is shown with the last value`)
   }
 
   /** A closed enum treats a number without a name like an unknown field. */
@@ -155,7 +171,7 @@ export class MessageReader {
     if (field.wireType === WireType.StartGroup) return this.read(type, depth + 1, field.number, values)
     const outerEnd = this.reader.enter()
     const message = this.read(type, depth + 1, 0, values)
-    this.reader.end = outerEnd
+    this.reader.leave(outerEnd)
     return message
   }
 
@@ -213,6 +229,9 @@ export class MessageReader {
   private readString(field: Field): string {
     const {reader} = this
     const start = reader.advance(reader.readLength())
+    const ascii = readShortAscii(reader.bytes, start, reader.position)
+    if (ascii !== undefined) return ascii
+
     const text = reader.bytes.toString('utf8', start, reader.position)
     // Invalid bytes become U+FFFD, which is faster to look for than to check all text.
     if (!text.includes('\ufffd') || isUtf8(reader.bytes.subarray(start, reader.position))) return text
@@ -221,4 +240,26 @@ export class MessageReader {
     this.notes.add(`has text in ${field.name} that is not UTF-8, and is shown with \ufffd for its invalid bytes`)
     return text
   }
+}
+
+/** Of the members of a oneof, the last one counts. */
+function clearOtherMembers({name, oneof = []}: Field, values: Values): void {
+  if (values[name] === undefined) return
+  for (const member of oneof) {
+    if (member.name !== name && values[member.name] !== undefined) values[member.name] = undefined
+  }
+}
+
+/** Up to this length, JavaScript is faster than a call into Node. */
+const MAX_SHORT_TEXT = 12
+
+function readShortAscii(bytes: Buffer, start: number, end: number): string | undefined {
+  if (end - start > MAX_SHORT_TEXT) return undefined
+  let text = ''
+  for (let position = start; position < end; position++) {
+    const byte = bytes[position] ?? 0
+    if (byte >= 0x80) return undefined
+    text += String.fromCharCode(byte)
+  }
+  return text
 }

@@ -34,18 +34,22 @@ export class Reader {
 
   /** Returns the lower 32 bits, with a sign. */
   readVarint(): number {
+    const {bytes, end} = this
+    let {position} = this
     let low = 0
-    this.high = 0
-    for (let shift = 0; shift < 70; shift += 7) {
-      if (this.position >= this.end) return this.fail('it ends within a field')
-      const byte = this.bytes[this.position++] ?? 0
+    let high = 0
+    for (let shift = 0; shift < 70 && position < end; shift += 7) {
+      const byte = bytes[position++] ?? 0
       const bits = byte & 0x7f
       if (shift < 32) low |= bits << shift
-      if (shift === 28) this.high = bits >> 4
-      if (shift > 32) this.high |= bits << (shift - 32)
-      if (byte < 0x80) return low
+      if (shift >= 28) high |= shift === 28 ? bits >> 4 : bits << (shift - 32)
+      if (byte >= 0x80) continue
+
+      this.position = position
+      this.high = high
+      return low
     }
-    return this.fail('a number has more than 10 bytes')
+    return this.fail(position < end ? 'a number has more than 10 bytes' : 'it ends within a field')
   }
 
   /** Returns the lower 32 bits, with a sign. */
@@ -76,12 +80,17 @@ export class Reader {
     return start
   }
 
-  /** Reads a length, and ends the current message after it. Returns the previous end, which the caller restores. */
+  /** Reads a length, and ends the current message after it. Returns the previous end, for `leave`. */
   enter(): number {
     const {end} = this
     const length = this.readLength()
     this.end = this.position + length
     return end
+  }
+
+  leave(outerEnd: number): void {
+    this.position = this.end
+    this.end = outerEnd
   }
 
   /**

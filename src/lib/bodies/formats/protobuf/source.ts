@@ -2,7 +2,10 @@ import protobuf from 'protobufjs'
 
 const STRING = /"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/.source
 const COMMENT = /\/\/[^\n]*|\/\*[\s\S]*?\*\//
-const CUSTOM_OPTION = /\)[\w.\s]*=\s*\{/
+/** The end of the name of a custom option, except that for the names of enum values in JSON. */
+const OPTION = /(?<!pb\.enumvalue\.json)\)[\w.\s]*=\s*/.source
+const OPTION_WITH_BLOCK = new RegExp(`${OPTION}\\{`)
+const OPTION_WITH_WORD = new RegExp(`(${OPTION})[-\\w.+]+`)
 const GROUP = new RegExp(`\\bgroup\\s+(\\w+)\\s*=\\s*(\\w+)\\s*(?:\\[(?:${STRING}|[^\\]"'])*\\]\\s*)?\\{`)
 const GROUP_OR_ITS_BLOCK = new RegExp(`${GROUP.source}|\\b(?:oneof|extend)\\s+[\\w.]+\\s*\\{`)
 
@@ -25,9 +28,10 @@ function removeComments(text: string): string {
   return text.replace(outsideStrings(COMMENT), (match, string) => string ?? toSpace(match))
 }
 
-/** Custom options do not change how a message is written. */
+/** Custom options do not change how a message is written. The library also takes long to read their values. */
 function removeOptionValues(text: string): string {
-  return replaceBlocks(text, CUSTOM_OPTION, (head, body) => `${head.slice(0, -1)}0${toSpace(body)}`)
+  const rest = replaceBlocks(text, OPTION_WITH_BLOCK, (head, body) => `${head.slice(0, -1)}0${toSpace(body)}`)
+  return rest.replace(outsideStrings(OPTION_WITH_WORD), (_, string, head) => string ?? `${head}0`)
 }
 
 /** Writes each group as editions do: as a field, and a message after it or after its `oneof` or `extend`. */
