@@ -4,6 +4,7 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   cookbook: {page: 'cookbook.md', summary: 'Recipes for common tasks'},
   troubleshooting: {page: 'troubleshooting.md', summary: 'Find the cause of a problem'},
   output: {page: 'output.md', summary: 'JSON, exit codes, and what stays the same'},
+  expressions: {page: 'expressions.md', summary: 'Filters of --expression, and templates'},
   checks: {page: 'checks.md', summary: 'Monitoring checks and their thresholds'},
   'apply-files': {page: 'apply.md', summary: 'Files for apply, diff and export'},
   'bench-plans': {page: 'bench-plans.md', summary: 'Files for several benchmarks'},

@@ -55,13 +55,13 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     const output = new OutputStream()
     const acknowledger = mayAcknowledge(flags) ? await this.openAcknowledger(flags) : undefined
     const {filter} = printing
-    const isWanted: Filter | undefined = filter && ((frame, delivered) => filter(messageOf(frame), delivered))
+    const isWanted: Filter | undefined = filter && ((frame, delivered) => filter.matches(messageOf(frame), delivered))
     const {sink, result} = await openSink(flags, printing, output, this.warn, acknowledger)
 
     const reading = readsStream(flags)
       ? this.read(subjects, flags, sink, isWanted)
       : this.receive(subjects, flags, sink, isWanted)
-    const work = Promise.race([reading, output.failed])
+    const work = Promise.race([reading.finally(() => filter?.finish()), output.failed])
     const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
     await (acknowledger?.finish(work, {timeout: settleTime, warn: this.warn}) ?? work)
     return result?.()

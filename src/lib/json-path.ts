@@ -1,8 +1,8 @@
 import {UsageError} from './errors.ts'
 
-const ALL = Symbol('all members')
+export const ALL = Symbol('all members')
 /** A member, an element, or all of them. */
-type Step = string | number | typeof ALL
+export type Step = string | number | typeof ALL
 
 /** `.name`, `[3]`, `[-1]`, `["any name"]`, `.*` or `[*]`. */
 const STEP =
@@ -23,6 +23,15 @@ function toStep([, index, quoted, name]: RegExpMatchArray): Step {
  * @throws UsageError for an invalid path
  */
 export function compileJsonPath(path: string, where = '--json-path'): (document: unknown) => unknown[] {
+  const steps = parseJsonPath(path, where)
+  return (document) => followPath(document, steps)
+}
+
+export const followPath = (document: unknown, steps: Step[]): unknown[] =>
+  steps.reduce<unknown[]>((found, step) => found.flatMap((value) => enter(value, step)), [document])
+
+/** @throws UsageError for an invalid path */
+export function parseJsonPath(path: string, where: string): Step[] {
   const rest = path.replace(/^\$/, '').replace(/^\.$/, '')
   const text = /^[.[]|^$/.test(rest) ? rest : `.${rest}`
   const pieces = [...text.matchAll(STEP)]
@@ -32,9 +41,7 @@ export function compileJsonPath(path: string, where = '--json-path'): (document:
       `${where}: ${JSON.stringify(path)} is not a valid path, at ${JSON.stringify(text.slice(end))}`,
       'valid paths: .order.items[0].sku, .items[*].price, ["odd name"].x',
     )
-  const steps = pieces.map(toStep)
-  return (document) =>
-    steps.reduce<unknown[]>((found, step) => found.flatMap((value) => enter(value, step)), [document])
+  return pieces.map(toStep)
 }
 
 function enter(value: unknown, step: Step): unknown[] {

@@ -8,6 +8,7 @@ import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Find consumers by state or configuration'
+  static override description = '`nats help expressions` describes --expression.'
   static override aliases = ['consumer:query']
   static override examples = examples(
     'ORDERS --pull --ack-pending 1 --invert',
@@ -23,12 +24,12 @@ export default class ConsumerFind extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerFind)
-    const matches = consumerFilter(flags)
+    const select = consumerFilter(flags, this.warn)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
 
     const listing = await listReachableConsumers(api, stream)
-    const names = listing.items.filter(matches).map(({name}) => name)
+    const names = select(listing.items).map(({name}) => name)
 
     for (const name of names) this.log(name)
     checkComplete(describeMissingConsumers(stream, listing), names)

@@ -38,7 +38,7 @@ export default class DeadLettersDrop extends NatsCommand {
     const selection = {...flags, ...args}
     needSelection(selection)
     const {decoder} = await this.printing({decode, schema}, 'stored')
-    const select = selector(selection, decoder, this.warn)
+    const select = selector(selection, decoder, this.warn, {isStrict: true})
     const api = await this.jetstream()
     const {stores, read} = await select(api)
 

@@ -60,7 +60,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     needSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
     const {decoder} = await this.printing({decode, schema}, 'stored')
-    const select = selector(selection, decoder, this.warn)
+    const select = selector(selection, decoder, this.warn, {isStrict: true})
 
     const api = await this.jetstream()
     const selected = await select(api)

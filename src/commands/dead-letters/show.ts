@@ -10,7 +10,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
   readonly impact = 'reads'
   static override summary = 'Print messages that consumers gave up on'
   static override description =
-    'Prints the messages like `nats stream cat`, each with the reason. --expression can use all members that --json prints.'
+    'Prints the messages like `nats stream cat`, each with the reason. --expression can use all members that --json prints: see `nats help expressions`.'
   static override examples = examples(
     '12',
     '--stream ORDERS --since 2h --raw',

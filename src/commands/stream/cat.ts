@@ -51,13 +51,14 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
     const writer = new MessageWriter(stream, printing)
     let written = 0
     const message: Receiver['message'] = (frame, delivery) => {
-      if (filter && !filter(toStored(frame, delivery).message, delivery)) return false
+      if (filter && !filter.matches(toStored(frame, delivery).message, delivery)) return false
       writer.writeFrame(frame, delivery)
       return ++written >= limit
     }
     await writeMessages(writer.output, message, (receiver) =>
       readSlice(api, slice, receiver, {warn: this.warn, interrupt}),
     )
+    filter?.finish()
     decoder?.finish()
   }
 }

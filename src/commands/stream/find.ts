@@ -9,7 +9,7 @@ export default class StreamFind extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Find streams by state or configuration'
   static override description =
-    'Lists streams that match all filters, including those of key-value buckets and object stores. --invert inverts each filter.'
+    'Lists streams that match all filters, including those of key-value buckets and object stores. --invert inverts each filter. `nats help expressions` describes --expression.'
   static override aliases = ['stream:query']
   static override examples = examples(
     '--empty --idle 7d --names',
@@ -24,7 +24,7 @@ export default class StreamFind extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(StreamFind)
-    const {items, missing} = await findStreams(await this.jetstream(), flags)
+    const {items, missing} = await findStreams(await this.jetstream(), flags, this.warn)
     const names = items.map(({config}) => config.name).sort()
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 

@@ -1,5 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {CliError, ExitCode} from '../errors.ts'
+import {ANY, union, type ValueType} from '../expression/types.ts'
 import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
@@ -29,7 +30,10 @@ type Loaded = {
 }
 
 /** `bytes` has the decompressed body if it has no format. */
-type Decoded = {value: unknown; bytes?: Buffer}
+type Decoded = {value: unknown; bytes?: Buffer; inspect?: () => unknown}
+
+/** Which value of a body: the one that is printed, or the one for filters (see Codec). */
+type View = 'printed' | 'inspected'
 
 /** Decodes bodies for `--decode`. */
 export class Decoder {
@@ -61,6 +65,17 @@ export class Decoder {
     return new Decoder(options, kind, {codecs, compressions, schemas})
   }
 
+  get hasSchemas(): boolean {
+    return this.loaded.schemas.listCodecs().length > 0
+  }
+
+  /** The type of the values for filters. Formats without a schema can have any. */
+  get type(): ValueType {
+    const {codecs, schemas} = this.loaded
+    const types = [...schemas.listCodecs(), ...codecs.values()].map(({type}) => type ?? ANY)
+    return types.length > 0 ? union(...types) : ANY
+  }
+
   /**
    * Decodes the body of a message for its output: replaces it with JSON, indented for text, or with --json adds
    * `decoded`. A body that cannot be decoded stays as it is.
@@ -71,6 +86,7 @@ export class Decoder {
     try {
       const decoded = this.decode(message)
       if (!decoded) return
+      message.inspect = decoded.inspect
       if (form === 'json') message.decoded = toJson(decoded.value)
       else message.data = decoded.bytes ?? Buffer.from(toJson(decoded.value, form === 'text' ? 2 : undefined))
     } catch (error) {
@@ -86,7 +102,7 @@ export class Decoder {
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
   matches(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
-    const {result, problem} = this.evaluate(message, holds)
+    const {result, problem} = this.evaluate(message, holds, 'inspected')
     if (problem) this.miss(message, problem)
     return result && !problem
   }
@@ -109,12 +125,16 @@ export class Decoder {
     return result
   }
 
-  private evaluate(message: Message, holds: (decoded: () => unknown) => boolean): {result: boolean; problem?: Error} {
+  private evaluate(
+    message: Message,
+    holds: (decoded: () => unknown) => boolean,
+    view?: View,
+  ): {result: boolean; problem?: Error} {
     let found: Decoded | undefined
     let problem: Error | undefined
     const result = holds(() => {
       try {
-        if (!problem) found ??= this.decode(message)
+        if (!problem) found ??= this.decode(message, view)
       } catch (error) {
         problem = error as Error
       }
@@ -126,6 +146,15 @@ export class Decoder {
   private miss({subject}: Message, {message}: Error): void {
     this.missed++
     this.report('failure', `A body on "${subject}" does not match: ${message}`)
+  }
+
+  /** A value of the body; undefined if it cannot be decoded, which is not reported. */
+  peek(message: Message, view: View): unknown {
+    try {
+      return this.decode(message, view)?.value
+    } catch {
+      return undefined
+    }
   }
 
   /** The decoded body as text, or else the body as it is. */
@@ -140,7 +169,7 @@ export class Decoder {
   /**
    * Returns undefined if there is nothing to decode. @throws Error that names the format that the body does not have
    */
-  private decode({subject, headers, data}: Message): Decoded | undefined {
+  private decode({subject, headers, data}: Message, view: View = 'printed'): Decoded | undefined {
     const {codecs, compressions, schemas} = this.loaded
     const {format, compression} = {...kindOf(headers), ...this.kind}
     const codec = codecs.get(format) ?? schemas.find(subject, format)
@@ -151,7 +180,9 @@ export class Decoder {
       : body
     if (!codec) return {value: bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64'), bytes}
     const note = (text: string) => this.report('note', `A body on "${subject}" ${text}`)
-    return {value: readAs(codec.name, () => codec.decode(bytes, note))}
+    const inspect = codec.inspect && (() => codec.inspect?.(bytes))
+    if (inspect && view === 'inspected') return {value: readAs(codec.name, inspect)}
+    return {value: readAs(codec.name, () => codec.decode(bytes, note)), inspect}
   }
 
   /** Reports only the first message with each kind of problem. */

@@ -1,94 +1,207 @@
 import {isUtf8} from 'node:buffer'
 import {UsageError} from '../errors.ts'
-import {compileExpression} from '../expression/evaluate.ts'
+import {Condition} from '../expression/condition.ts'
+import {PRINTED} from '../expression/evaluate.ts'
+import {HEADERS, HeaderFields} from '../expression/headers.ts'
+import {NIL, NUMBER, objectType, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from '../expression/types.ts'
 import type {Integer} from '../integers.ts'
 import type {Message} from '../message/headers.ts'
-import {valuesByName} from '../message/record.ts'
 import {isoTime} from '../units.ts'
 import type {Decoder} from './decoder.ts'
+import {findPrintedField, pairObjects} from './printed-fields.ts'
 
-/** The place of a message in its stream. */
-type Place = {sequence: Integer; time: number}
+/** The place of a message in its stream. `time` is in milliseconds since the epoch. */
+type Place = {sequence: Integer; time?: number}
+
+/** The names of an --expression about a message. They are those of its JSON. */
+export const MESSAGE_FIELDS: {[name: string]: ValueType} = {
+  subject: TEXT,
+  reply: {...TEXT, fallback: ''},
+  headers: HEADERS,
+  data: TEXT_OR_NUMBER,
+  size: NUMBER,
+  time: TIME,
+  sequence: NUMBER,
+}
+
+/** The values of these names. Most are computed only if the expression uses them. */
+export class MessageScope {
+  /** Undefined if the message of a dead letter cannot be read. */
+  readonly message: Message | undefined
+  readonly sequence: Integer | undefined
+  /** Whether the expression has used a value of the message. */
+  isMessageUsed = false
+  /** The decoded body, once it was used. */
+  body: unknown
+  private readonly milliseconds: number | undefined
+  private text: string | undefined
+  private decoder: Decoder | undefined
+  private inspect: (() => unknown) | undefined
+  private printed: Map<object, object> | undefined
+
+  constructor(message: Message | undefined, place?: Place) {
+    this.message = message
+    this.sequence = place?.sequence
+    this.milliseconds = place?.time
+  }
+
+  useDecoder(decoder: Decoder, inspect: () => unknown): void {
+    this.decoder = decoder
+    this.inspect = inspect
+  }
+
+  protected use(): Message | undefined {
+    this.isMessageUsed = true
+    return this.message
+  }
+
+  get subject() {
+    return this.use()?.subject
+  }
+
+  get reply() {
+    return this.use()?.reply
+  }
+
+  get size() {
+    return this.use()?.data.length
+  }
+
+  get headers() {
+    return new HeaderFields(this.use()?.headers)
+  }
+
+  get data() {
+    const data = this.use()?.data
+    this.text ??= data && Buffer.from(data).toString(isUtf8(data) ? 'utf8' : 'base64')
+    return this.text
+  }
+
+  get time() {
+    return this.use() && isoTime(Math.floor(this.milliseconds ?? Date.now()))
+  }
+
+  get decoded() {
+    this.use()
+    // A body without a value has no fields either.
+    this.body ??= this.inspect?.() ?? {}
+    return this.body
+  }
+
+  [PRINTED](object: object, field?: string): unknown {
+    const {decoder, message, body} = this
+    if (message && decoder?.hasSchemas && body !== undefined) {
+      this.printed ??= pairObjects(body, decoder.peek(message, 'printed'))
+    }
+
+    const printed = this.printed?.get(object) ?? object
+    return field === undefined ? printed : findPrintedField(object, printed, field)
+  }
+}
+
+type Options = {
+  decoder: Decoder | undefined
+  warn: (text: string) => void
+  /** The names of the expression, without `decoded`. */
+  fields: {[name: string]: ValueType}
+  /** For commands that delete what is selected: doubts are errors instead of warnings. */
+  isStrict?: boolean
+}
 
 /** Selects messages for `--expression`. */
-export type Filter = (message: Message, place?: Place) => boolean
+export class MessageFilter {
+  private readonly condition: Condition
+  private readonly options: Options
+  private hasFailed = false
 
-/** The names in an --expression, with their values. */
-type Values = {subject?: string; [name: string]: unknown}
-
-/**
- * Compiles an `--expression` about messages.
- *
- * @param names those that the expression can use, in addition to `decoded` if there is a decoder
- * @returns a function that never throws, because one invalid message must not end the output. It warns about the first
- *   one.
- * @throws UsageError for an invalid expression
- */
-export function compileCondition(
-  source: string,
-  names: string[],
-  decoder: Decoder | undefined,
-  warn: (text: string) => void,
-): (values: Values) => boolean {
-  const evaluate = compile(source, names, decoder !== undefined)
-  let isReported = false
-  return (values) => {
+  /** @throws UsageError for an invalid expression */
+  constructor(source: string, options: Options) {
+    const {decoder, fields} = options
+    this.options = options
     try {
-      // A field that this message lacks is undefined.
-      const result = evaluate(values) ?? false
-      if (typeof result === 'boolean') return result
-      throw new Error(`--expression: ${source} is neither true nor false`)
+      this.condition = new Condition(source, objectType(decoder ? {...fields, decoded: decoder.type} : fields))
     } catch (error) {
-      // There is no subject if the message of a dead letter was deleted.
-      const where = values.subject === undefined ? '' : ` on "${values.subject}"`
-      if (!isReported) warn(`A message${where} does not match: ${(error as Error).message}`)
-      isReported = true
+      if (decoder || !/^--expression: unknown name decoded\n/.test((error as Error).message)) throw error
+      throw new UsageError('--expression: "decoded" needs a format', 'add --decode json, or another format')
+    }
+  }
+
+  /**
+   * A message for which the expression fails does not match, because it must not end the output. The first one is
+   * reported.
+   *
+   * @throws UsageError instead, if the filter is strict
+   */
+  matches(scope: MessageScope): boolean {
+    const {decoder, isStrict} = this.options
+    const {observer} = this.condition
+    const {message} = scope
+    if (!decoder || !message) {
+      const isMatch = this.holds(scope)
+      if (scope.isMessageUsed || message) observer.observe(scope)
+      return isMatch
+    }
+
+    const isMatch = decoder.matches(message, (inspect) => {
+      scope.useDecoder(decoder, inspect)
+      return this.holds(scope)
+    })
+    // Decoding only to look for a field is slow. It is worth it if the alternative is a refusal.
+    if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
+    observer.observe(scope, scope.body !== undefined)
+    return isMatch
+  }
+
+  private holds(scope: MessageScope): boolean {
+    try {
+      return this.condition.holds(scope)
+    } catch (error) {
+      const {message} = error as Error
+      const where = scope.message ? ` on "${scope.message.subject}"` : ''
+      if (this.options.isStrict) throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
+
+      if (!this.hasFailed) this.options.warn(`A message${where} does not match: ${message}`)
+      this.hasFailed = true
       return false
+    }
+  }
+
+  /**
+   * To be called after the last message. Warns about fields that no message had.
+   *
+   * @throws UsageError instead, if the filter is strict
+   */
+  finish(): void {
+    const {condition} = this
+    const {isStrict, warn} = this.options
+    for (const doubt of condition.observer.listDoubts('message', true)) {
+      if (!isStrict) {
+        warn(condition.toWarning(doubt))
+        continue
+      }
+      const hint = doubt.hint ? `nothing was changed; ${doubt.hint}` : 'nothing was changed'
+      throw condition.toError({...doubt, hint})
     }
   }
 }
 
-function compile(source: string, names: string[], hasDecoder: boolean) {
-  try {
-    return compileExpression(source, hasDecoder ? [...names, 'decoded'] : names)
-  } catch (error) {
-    if (hasDecoder || !/unknown name decoded\b/.test((error as Error).message)) throw error
-    throw new UsageError('--expression: "decoded" needs a format', 'add --decode json, or another format')
-  }
-}
-
-const NAMES = ['subject', 'reply', 'headers', 'data', 'size', 'time', 'sequence']
+/** The filter of `subscribe` and `stream cat`. */
+export type Filter = {matches(message: Message, place?: Place): boolean; finish(): void}
 
 /**
- * Creates a filter for messages from `--expression`. Its names are those of the JSON of a message.
- *
- * @throws as compileCondition
+ * @param isStored whether the messages are read from a stream
+ * @throws UsageError for an invalid expression
  */
-export function messageFilter(source: string, decoder: Decoder | undefined, warn: (text: string) => void): Filter {
-  const holds = compileCondition(source, NAMES, decoder, warn)
-  return (message, place) =>
-    decoder
-      ? decoder.matches(message, (decoded) => holds(valuesOf(message, place, decoded)))
-      : holds(valuesOf(message, place))
+export function openFilter(
+  source: string,
+  decoder: Decoder | undefined,
+  warn: Options['warn'],
+  isStored: boolean,
+): Filter {
+  const fields = isStored ? MESSAGE_FIELDS : {...MESSAGE_FIELDS, sequence: NIL}
+  const filter = new MessageFilter(source, {decoder, warn, fields})
+  return {
+    matches: (message, place) => filter.matches(new MessageScope(message, place)),
+    finish: () => filter.finish(),
+  }
 }
-
-/** The values by their names. Most are computed only if the expression uses them. */
-const valuesOf = ({subject, reply, headers = [], data}: Message, place?: Place, decoded?: () => unknown) => ({
-  subject,
-  reply,
-  size: data.length,
-  sequence: place?.sequence,
-  get headers() {
-    return Object.fromEntries(valuesByName(headers))
-  },
-  get data() {
-    return Buffer.from(data).toString(isUtf8(data) ? 'utf8' : 'base64')
-  },
-  get time() {
-    return isoTime(Math.floor(place?.time ?? Date.now()))
-  },
-  // A body without a value has no fields either.
-  get decoded() {
-    return decoded?.() ?? {}
-  },
-})

@@ -28,7 +28,7 @@ export const PRINT_CONTRADICTIONS: Contradictions<typeof printFlags & {json: unk
 /** Selects messages; filter.ts has the names that it can use. */
 export const expression = filterFlag(
   'EXPRESSION',
-  `Only messages for which this is true: 'subject contains "eu"', and with --decode 'decoded.total > 100'`,
+  `Only messages for which this is true: 'subject contains "eu"', and with --decode 'decoded.total > 100'; see \`nats help expressions\``,
 )
 
 export type PrintFlags = Given<typeof printFlags> & {raw?: boolean; expression?: string}

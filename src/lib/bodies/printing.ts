@@ -1,7 +1,9 @@
+import {ANY} from '../expression/types.ts'
 import {Format, type PrintedKind} from '../message/format.ts'
 import type {MessageForm} from '../message/record.ts'
 import {Decoder} from './decoder.ts'
-import {type Filter, messageFilter} from './filter.ts'
+import {compileField} from './field.ts'
+import {type Filter, openFilter} from './filter.ts'
 import {parseDecode} from './kind.ts'
 
 /** How received messages are printed. */
@@ -28,9 +30,10 @@ type Options = {
 export async function openPrinting(options: Options): Promise<Printing> {
   const {kind, decode, context, schema, expression, warn} = options
   if (context !== undefined) parseDecode(decode!, `decode in the context "${context}"`)
-  const format = options.format === undefined ? undefined : new Format(options.format, kind)
-  const form = format ? 'raw' : options.form
+  const form = options.format === undefined ? options.form : 'raw'
   const decoder = decode === 'none' ? undefined : await Decoder.open({decode, schema, form, warn})
-  const filter = expression === undefined ? undefined : messageFilter(expression, decoder, warn)
+  const findField = (path: string) => compileField(path, decoder?.type ?? ANY)
+  const format = options.format === undefined ? undefined : new Format(options.format, kind, findField)
+  const filter = expression === undefined ? undefined : openFilter(expression, decoder, warn, kind !== 'message')
   return {form: options.form, format, decoder, filter}
 }

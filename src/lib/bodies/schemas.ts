@@ -28,6 +28,10 @@ export class Schemas {
     return schemas
   }
 
+  listCodecs(): Codec[] {
+    return this.list.map(({codec}) => codec)
+  }
+
   /** The first schema for a subject, of this format if it is known. */
   find(subject: string, format?: FormatName): Codec | undefined {
     return this.list.find((one) => (!format || one.format === format) && one.isFor(subject))?.codec

@@ -1,4 +1,6 @@
-import {compileFilter} from '../expression/evaluate.ts'
+import {Condition} from '../expression/condition.ts'
+import {loadServerFields} from '../expression/server-types.ts'
+import {ANY, objectType} from '../expression/types.ts'
 import {count, duration, Flags, type Given, text} from '../flags.ts'
 import {peersOf} from '../jetstream/cluster-info.ts'
 import {type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
@@ -26,8 +28,16 @@ export const findFlags = {
 
 export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
 
-/** Returns a filter for consumers that meet all criteria. @throws UsageError for a wrong expression */
-export function consumerFilter(options: FindOptions, now = Date.now()): (info: ConsumerInfo) => boolean {
+/**
+ * Returns a function that selects the consumers that meet all criteria.
+ *
+ * @throws UsageError for a wrong expression; the function, for a field that no consumer has
+ */
+export function consumerFilter(
+  options: FindOptions,
+  warn: (text: string) => void,
+  now = Date.now(),
+): (infos: ConsumerInfo[]) => ConsumerInfo[] {
   const {idle, created, leader, expression, 'api-level': level} = options
   const criteria = new Criteria<ConsumerInfo>(options.invert)
   criteria.add(options.pull, ({config}) => !isPush(config))
@@ -44,12 +54,24 @@ export function consumerFilter(options: FindOptions, now = Date.now()): (info: C
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
   )
   criteria.add(level, ({config}) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= level!)
-  if (expression !== undefined) {
-    const matches = compileFilter(expression, ['config', 'state', 'info'])
-    criteria.add(true, (info) => matches({config: info.config, state: info, info}))
+  const condition = expression === undefined ? undefined : compileCondition(expression)
+  if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
+
+  return (infos) => {
+    const selected = infos.filter(criteria.hold)
+    for (const info of infos) condition?.observer.observe(toScope(info))
+    condition?.confirm('consumer', selected.length > 0, warn)
+    return selected
   }
-  return criteria.hold
 }
+
+function compileCondition(source: string): Condition {
+  const fields = loadServerFields('consumer')
+  const info = objectType(fields, true)
+  return new Condition(source, objectType({config: fields.config ?? ANY, state: info, info}))
+}
+
+const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
 const replicasOf = ({config, cluster}: ConsumerInfo) => config.num_replicas || peersOf(cluster).length + 1

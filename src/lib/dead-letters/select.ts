@@ -1,5 +1,4 @@
 import type {Decoder} from '../bodies/decoder.ts'
-import {compileCondition} from '../bodies/filter.ts'
 import {decodeFlags} from '../bodies/flags.ts'
 import {NotFoundError, UsageError} from '../errors.ts'
 import {confirmation, duration, Flags, type Given, repeatable, sequenceArg, text} from '../flags.ts'
@@ -8,12 +7,11 @@ import type {JetStreamApi} from '../jetstream/api.ts'
 import {checkName} from '../jetstream/name.ts'
 import {nearLimits} from '../jetstream/stream-health.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
-import {checkSubject, matcher} from '../message/subject.ts'
 import {counted} from '../output/human.ts'
+import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters, type Warn} from './letters.ts'
 import {type Found, isStored, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
-import {recordOf} from './record.ts'
 
 /** Filters of all commands that select dead letters. */
 export const filterFlags = {
@@ -66,6 +64,7 @@ export type Selected = {
  * Checks filters before anything is requested.
  *
  * @param decoder for `decoded` in the expression
+ * @param isStrict for commands that delete: reading fails if the expression does, or names a field that no message has
  * @returns a function that finds the dead letters. It throws a NotFoundError for an unknown id.
  * @throws UsageError for an invalid filter
  */
@@ -73,10 +72,11 @@ export function selector(
   {id: ids = [], stream, consumer, subject, expression, since, store}: Selection,
   decoder: Decoder | undefined,
   warn: Warn,
+  {isStrict = false} = {},
 ) {
   if (stream !== undefined) checkName('stream', stream)
   if (consumer !== undefined) checkName('consumer', consumer)
-  const matches = messageFilter({subject, expression}, decoder, warn)
+  const filter = createLetterFilter({subjects: subject, expression, decoder, warn, isStrict})
 
   return async (api: JetStreamApi): Promise<Selected> => {
     const stores = await findStores(api, store, warn)
@@ -94,7 +94,7 @@ export function selector(
         (consumer === undefined || letter.consumer === consumer) &&
         Date.parse(letter.given_up) >= start,
     )
-    return {stores, all, read: () => readMatching(api, letters, matches, warn)}
+    return {stores, all, read: () => readMatching(api, letters, filter, warn)}
   }
 }
 
@@ -105,61 +105,13 @@ function withIds(letters: Letter[], ids: Integer[]): Letter[] {
   throw new NotFoundError(`no dead letter has the ID ${[...wanted].join(', ')}`, '`nats dead-letters ls` lists them')
 }
 
-async function* readMatching(api: JetStreamApi, letters: Letter[], matches: (found: Found) => boolean, warn: Warn) {
+async function* readMatching(api: JetStreamApi, letters: Letter[], filter: LetterFilter, warn: Warn) {
   const unread: string[] = []
   for await (const found of readMessages(api, letters, warn)) {
-    if (matches(found)) yield found
+    if (filter.matches(found)) yield found
     else if (found.problem && isStored(found.problem)) unread.push(found.problem)
   }
   for (const [problem, count] of countEach(unread))
     warn(`Omitted ${counted(count, 'dead letter')}, because the message cannot be read now: ${problem}`)
-}
-
-/** The members of a record that an expression can use. */
-const MEMBERS = [
-  'id',
-  'store',
-  'stream',
-  'consumer',
-  'sequence',
-  'deliveries',
-  'cause',
-  'reason',
-  'given_up',
-  'domain',
-  'stored',
-  'problem',
-  'subject',
-  'headers',
-  'data',
-  'encoding',
-  'size',
-  'time',
-]
-
-/** Creates the filter of --subject and --expression. */
-function messageFilter(
-  {subject, expression}: Selection,
-  decoder: Decoder | undefined,
-  warn: Warn,
-): (found: Found) => boolean {
-  for (const one of subject ?? []) checkSubject(one, '--subject', {wildcards: true})
-  const isOnSubject = subject && matcher(subject)
-  const holds = expression === undefined ? undefined : compileCondition(expression, MEMBERS, decoder, warn)
-
-  return (found) => {
-    const message = found.message?.message
-    if (isOnSubject && !(message && isOnSubject(message.subject))) return false
-    if (!holds) return true
-    const isMatch = (decoded?: () => unknown) =>
-      holds({
-        // Empty objects, so that expressions can use fields of missing headers and of bodies that were not decoded.
-        headers: {},
-        ...recordOf(found),
-        get decoded() {
-          return decoded?.() ?? {}
-        },
-      })
-    return message && decoder ? decoder.matches(message, isMatch) : isMatch()
-  }
+  filter.finish()
 }

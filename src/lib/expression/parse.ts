@@ -1,16 +1,23 @@
 import {UsageError} from '../errors.ts'
-import {type Integer, parseInteger} from '../integers.ts'
+import {type Numeric, parseLiteral} from './numbers.ts'
 
 /** A parsed expression; `at` is its position in the text. */
 export type Tree =
-  | {type: 'value'; value: unknown; at: number}
-  | {type: 'name'; name: string; at: number}
+  /** `pattern` is a text as a regular expression, which keeps the backslashes of `\d` and `\.`. */
+  | {type: 'value'; value: unknown; pattern?: string; at: number}
+  | {type: 'name'; name: string; fallback?: unknown; at: number}
   | {type: 'list'; items: Tree[]; at: number}
-  | {type: 'member'; object: Tree; key: Tree; optional: boolean; at: number}
+  /** check.ts adds `fallback`, the value of a field that the object omits, and `presence`. */
+  | {type: 'member'; object: Tree; key: Tree; fallback?: unknown; presence?: Presence; at: number}
   | {type: 'unary'; operator: string; operand: Tree; at: number}
+  /** Only from check.ts: an object as it is printed, without default values and second names. */
+  | {type: 'printed'; operand: Tree; at: number}
   | {type: 'binary'; operator: string; left: Tree; right: Tree; at: number}
   | {type: 'choice'; test: Tree; yes: Tree; no: Tree; at: number}
   | {type: 'call'; name: string; args: Tree[]; at: number}
+
+/** Makes a field nil if it is not printed because it has its default value. For an enum, that can be any name. */
+export type Presence = {isEnum: boolean}
 
 /** The precedence of operators. Only `**` is right-associative. */
 const STRENGTH = new Map<string, number>(
@@ -96,7 +103,8 @@ export function parseExpression(source: string): Tree {
   function primary(): Tree {
     const token = next()
     const {at, text} = token
-    if (token.kind === 'number' || token.kind === 'string') return {type: 'value', value: token.value, at}
+    if (token.kind === 'number') return {type: 'value', value: token.value, at}
+    if (token.kind === 'string') return {type: 'value', value: token.value, pattern: unquote(text, true), at}
     if (token.kind === 'name' && !STRENGTH.has(text)) {
       if (CONSTANTS.has(text)) return {type: 'value', value: CONSTANTS.get(text), at}
       return takes('(') ? {type: 'call', name: text, args: list(')'), at} : {type: 'name', name: text, at}
@@ -110,19 +118,19 @@ export function parseExpression(source: string): Tree {
     }
     // `.name` in a predicate is a field of the current entry.
     if (token.kind === 'operator' && text === '.' && peek().kind === 'name') {
-      return {type: 'member', object: {type: 'name', name: '#', at}, key: field(), optional: false, at}
+      return {type: 'member', object: {type: 'name', name: '#', at}, key: field(), at}
     }
     throw fail(token)
   }
 
   function postfix(object: Tree): Tree {
     const {at} = peek()
-    const optional = takes('?.')
-    if (optional || takes('.')) return postfix({type: 'member', object, key: field(), optional, at})
+    // Both are the same, because a field of nil is nil.
+    if (takes('?.') || takes('.')) return postfix({type: 'member', object, key: field(), at})
     if (!takes('[')) return object
     const key = choice()
     expect(']')
-    return postfix({type: 'member', object, key, optional: false, at})
+    return postfix({type: 'member', object, key, at})
   }
 
   function field(): Tree {
@@ -148,7 +156,7 @@ export function parseExpression(source: string): Tree {
 type Token = {
   kind: 'number' | 'string' | 'name' | 'operator' | 'end'
   text: string
-  value?: Integer | string
+  value?: Numeric | string
   at: number
 }
 
@@ -165,8 +173,9 @@ function tokenize(source: string): Token[] {
   const tokens: Token[] = []
   for (let at = 0; at < source.length; ) {
     const [kind, text] = match(source, at)
-    const value = kind === 'number' ? numberOf(text.replaceAll('_', '')) : kind === 'string' ? unquote(text) : undefined
-    if (kind !== 'space') tokens.push({kind, text, at, value})
+    if (kind === 'number') tokens.push({kind, text, at, value: parseLiteral(text)})
+    else if (kind === 'string') tokens.push({kind, text, at, value: unquote(text)})
+    else if (kind !== 'space') tokens.push({kind, text, at})
     at += text.length
   }
   return [...tokens, {kind: 'end', text: 'the end', at: source.length}]
@@ -181,18 +190,41 @@ function match(source: string, at: number): [Token['kind'] | 'space', text: stri
   throw faultAt(source, at, `cannot read ${JSON.stringify(source[at])}`)
 }
 
-const numberOf = (text: string): Integer => parseInteger(text) ?? Number(text)
-
 const ESCAPES: Record<string, string> = {n: '\n', r: '\r', t: '\t', 0: '\0'}
 
-function unquote(text: string): string {
+function unquote(text: string, isPattern = false): string {
   const inner = text.slice(1, -1)
   if (text[0] === '`') return inner
-  return inner.replace(/\\(u([\da-f]{4})|.)/gi, (_, escaped: string, code?: string) =>
-    code ? String.fromCharCode(Number.parseInt(code, 16)) : (ESCAPES[escaped] ?? escaped),
-  )
+
+  return inner.replace(/\\(u([\da-f]{4})|.)/gi, (whole, escaped: string, code?: string) => {
+    if (code) return String.fromCharCode(Number.parseInt(code, 16))
+    if (escaped === '\\') return escaped
+    // `"C:\data"` must not become `C:data`.
+    return ESCAPES[escaped] ?? (isPattern || /\w/.test(escaped) ? whole : escaped)
+  })
 }
 
 /** An error that marks the position below the expression. */
-export const faultAt = (source: string, at: number, message: string): UsageError =>
-  new UsageError(`${message}\n | ${source}\n | ${'.'.repeat(at)}^`)
+export const faultAt = (source: string, at: number, message: string, hint?: string): UsageError =>
+  new UsageError(`${message}\n | ${source}\n | ${'.'.repeat(at)}^`, hint)
+
+/** Whether a part of an expression uses a name. */
+export function usesName(tree: Tree, name: string): boolean {
+  if (tree.type === 'name') return tree.name === name
+  const parts = Object.values(tree).flat() as (Tree | undefined)[]
+  return parts.some((part) => part?.type !== undefined && usesName(part, name))
+}
+
+/** Writes a field or a constant as in an expression, for messages. Other parts are shortened. */
+export function formatTree(tree: Tree): string {
+  if (tree.type === 'name') return tree.name
+  if (tree.type === 'value')
+    return typeof tree.value === 'string' ? JSON.stringify(tree.value) : `${tree.value ?? 'nil'}`
+  if (tree.type === 'printed') return formatTree(tree.operand)
+  if (tree.type === 'call') return `${tree.name}(…)`
+  if (tree.type !== 'member') return '(…)'
+
+  const object = formatTree(tree.object)
+  const key = formatTree(tree.key)
+  return /^"[a-z_]\w*"$/i.test(key) ? `${object}.${key.slice(1, -1)}` : `${object}[${key}]`
+}

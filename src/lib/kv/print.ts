@@ -3,20 +3,23 @@ import type {Format} from '../message/format.ts'
 import type {Message} from '../message/headers.ts'
 import type {Entry} from './entry.ts'
 
+type DecodedEntry = Entry & Pick<Message, 'inspect'>
+
 /** Decodes the value of an entry. Markers of deleted keys have none. */
-export function decodeEntry(entry: Entry, decoder: Decoder | undefined): Entry {
+export function decodeEntry(entry: Entry, decoder: Decoder | undefined): DecodedEntry {
   if (!decoder || entry.operation !== 'PUT') return entry
   const message = toMessage(entry)
   decoder.apply(message)
-  return {...entry, value: message.data as Buffer, decoded: message.decoded}
+  return {...entry, value: message.data as Buffer, decoded: message.decoded, inspect: message.inspect}
 }
 
-const toMessage = ({bucket, key, value, headers}: Entry): Message => ({
+const toMessage = ({bucket, key, value, headers, inspect}: DecodedEntry): Message => ({
   subject: `$KV.${bucket}.${key}`,
   headers,
   data: value,
+  inspect,
 })
 
 /** Writes an entry with --format. */
-export const formatEntry = (format: Format, entry: Entry): Buffer =>
+export const formatEntry = (format: Format, entry: DecodedEntry): Buffer =>
   format.render({...entry, message: toMessage(entry), time: entry.created, sequence: entry.revision})

@@ -1,7 +1,6 @@
 import type {Integer} from '../integers.ts'
-import {parseJson, toJson} from '../json.ts'
-import {compileJsonPath} from '../json-path.ts'
-import {toBytes, toText} from './headers.ts'
+import {toJson} from '../json.ts'
+import {type Message, toBytes, toText} from './headers.ts'
 import {
   type Builtin,
   kitchenTime,
@@ -28,21 +27,18 @@ const header = (wanted: string): Builtin =>
       .join(','),
   )
 
-/** The value at a path of a JSON body: `order.items[0].sku`. Several values, as of `items[*].sku`, are joined. */
-const field = (path: string): Builtin => {
-  const valuesAt = compileJsonPath(path, '--format')
-  return ofText(({message: {data}}) => {
-    try {
-      const values = valuesAt(parseJson(Buffer.from(data).toString()))
-      return values.map((value) => (typeof value === 'string' ? value : toJson(value))).join(',')
-    } catch {
-      return ''
-    }
-  })
-}
+/** Compiles a path such as `order.items[0].sku` to a function that returns the values there. */
+type CompileField = (path: string) => (message: Message) => unknown[]
+
+/** Several values, as of `items[*].sku`, are joined. */
+const field = (findValues: (message: Message) => unknown[]): Builtin =>
+  ofText(({message}) =>
+    findValues(message)
+      .map((value) => (typeof value === 'string' ? value : toJson(value)))
+      .join(','),
+  )
 
 const common = {
-  Field: field,
   Count: number(({count}) => count),
   Header: header,
   Time: ofDate(kitchenTime),
@@ -84,10 +80,11 @@ export class Format {
   private readonly template: Template
   private count = 0
 
-  /** @throws UsageError for an unknown word */
-  constructor(source: string, kind: PrintedKind) {
+  /** @throws UsageError for an unknown word or field */
+  constructor(source: string, kind: PrintedKind, compileField: CompileField) {
     const unescaped = source.replace(ESCAPE, (found, letter) => (letter ? ESCAPED[letter]! : found))
-    this.template = compileTemplate(unescaped, '--format', {words: VOCABULARIES[kind]})
+    const words = {...VOCABULARIES[kind], Field: (path: string) => field(compileField(path))}
+    this.template = compileTemplate(unescaped, '--format', {words})
   }
 
   /** Ends with a newline, unless the text ends with one or, for `xargs -0`, with NUL. */

@@ -113,6 +113,8 @@ export type Message = {
   data: Uint8Array
   /** The JSON of the body, if it was decoded for `--json`. */
   decoded?: string
+  /** Returns the value of the decoded body for `{{Field}}`, if its schema has more fields than are printed. */
+  inspect?: () => unknown
 }
 
 export function fromMsg(msg: Msg): Message {

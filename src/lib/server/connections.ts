@@ -1,5 +1,7 @@
 import {UsageError} from '../errors.ts'
-import {compileFilter} from '../expression/evaluate.ts'
+import {Condition} from '../expression/condition.ts'
+import {loadServerFields} from '../expression/server-types.ts'
+import {objectType} from '../expression/types.ts'
 import {Flags, filterFlag} from '../flags.ts'
 import {plus} from '../integers.ts'
 import type {Json} from '../jetstream/api.ts'
@@ -64,29 +66,11 @@ export const CONNECTION = {
 }
 
 /** Names in a --filter expression: the fields of a connection, its server, and `conns` for the whole connection. */
-const NAMES = [
-  ...Object.keys(CONNECTION),
-  'type',
-  'last_activity',
-  'rtt',
-  'uptime',
-  'idle',
-  'pending_bytes',
-  'lang',
-  'version',
-  'mqtt_client',
-  'tls_version',
-  'tls_cipher_suite',
-  'tls_first',
-  'authorized_user',
-  'tags',
-  'issuer_key',
-  'jwt',
-  'subscriptions_list',
-  'subscriptions_list_detail',
-  'server',
-  'conns',
-]
+function compileCondition(source: string): Condition {
+  const fields = loadServerFields('connection')
+  const server = objectType(loadServerFields('server'), true)
+  return new Condition(source, objectType({...fields, server, conns: objectType(fields, true)}, true), '--filter')
+}
 
 /** The request options for these criteria, and a filter for what servers cannot filter. */
 function selectConnections(options: Criteria) {
@@ -94,20 +78,28 @@ function selectConnections(options: Criteria) {
   const reason = options['closed-reason']?.toLowerCase() ?? ''
   const state = options.state ?? (reason ? 'closed' : 'open')
   if (reason && state === 'open') throw new UsageError('--closed-reason needs --state closed or all')
-  const holds = filter === undefined ? undefined : compileFilter(filter, NAMES, '--filter')
+  const condition = filter === undefined ? undefined : compileCondition(filter)
+
+  const matches = (connection: Json, server: ServerInfo): boolean => {
+    const hasReason = !reason || conform(connection.reason, '').toLowerCase().includes(reason)
+    if (!condition) return hasReason
+
+    const scope = {...connection, server, conns: connection}
+    condition.observer.observe(scope)
+    return hasReason && condition.holds(scope)
+  }
   return {
     state,
     options: {
       auth: true,
       state: STATES[state],
-      subscriptions: holds !== undefined,
+      subscriptions: condition !== undefined,
       filter_subject: subject,
       user: username,
       acc: account,
     },
-    matches: (connection: Json, server: ServerInfo): boolean =>
-      (!reason || conform(connection.reason, '').toLowerCase().includes(reason)) &&
-      (!holds || holds({...connection, server, conns: connection})),
+    matches,
+    condition,
   }
 }
 
@@ -162,7 +154,7 @@ function topRows<R>(order: Order<R> & {top: number}) {
 /** The totals include connections beyond --top. @throws UsageError for contradicting criteria or an invalid filter */
 export function connectionReport(options: Options): (ask: Ask) => Promise<Report<ConnectionRecord[]>> {
   const {sort, reverse, csv, json} = options
-  const {matches, state, options: criteria} = selectConnections(options)
+  const {matches, condition, state, options: criteria} = selectConnections(options)
   const top = options.top ?? (csv || json ? Infinity : MAX_ROWS)
   return async (ask) => {
     const order: Order<Row> = {by: SORTS[sort], ties: ['server', 'number'], reverse}
@@ -181,6 +173,9 @@ export function connectionReport(options: Options): (ask: Ask) => Promise<Report
       }
       if (own.connections > 0) servers.set(server.id, own)
     })
+    const warnings: string[] = []
+    condition?.confirm('connection', totals.count > 0, (text) => warnings.push(text))
+
     const rows = found.ranked()
     const {count, ...sums} = totals
     const table = reportTable(
@@ -200,6 +195,7 @@ export function connectionReport(options: Options): (ask: Ask) => Promise<Report
       rank([...servers.values()], {by: 'connections', ties: ['server']}),
     )
     return {
+      warnings,
       csv: table.csv,
       text: () => (count === 0 ? 'No connections' : join([table.text(), perServer.text()], '\n\n')),
       result: rows.map(({whole}) => whole!),

@@ -1,4 +1,6 @@
-import {compileFilter} from '../expression/evaluate.ts'
+import {Condition} from '../expression/condition.ts'
+import {loadServerFields} from '../expression/server-types.ts'
+import {ANY, objectType} from '../expression/types.ts'
 import {count, duration, Flags, type Given, readPattern, text} from '../flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {peersOf} from '../jetstream/cluster-info.ts'
@@ -37,16 +39,35 @@ export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
  *
  * @throws UsageError for an invalid pattern or expression
  */
-export async function findStreams(api: JetStreamApi, options: FindOptions, isWanted = (_name: string) => true) {
+export async function findStreams(
+  api: JetStreamApi,
+  options: FindOptions,
+  warn: (text: string) => void,
+  isWanted = (_name: string) => true,
+) {
   const criteria = criteriaOf(options, Date.now())
+  const condition = options.expression === undefined ? undefined : compileCondition(options.expression)
+  if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
   const storing = options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
   criteria.add(storing, ({config}) => storing?.has(config.name) === true)
   const listing = await listReachableStreams(api)
   // Of the filters, only the subject can be checked for a stream that cannot be reached.
   const mayMatch = (name: string) => !storing || storing.has(name) !== Boolean(options.invert)
   const missing = describeMissing(listing, (name) => (mayMatch(name) && isWanted(name) ? name : undefined))
-  return {items: listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info)), missing}
+
+  const items = listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info))
+  for (const info of listing.items) condition?.observer.observe(toScope(info))
+  condition?.confirm('stream', items.length > 0, warn)
+  return {items, missing}
 }
+
+function compileCondition(source: string): Condition {
+  const fields = loadServerFields('stream')
+  const {config = ANY, state = ANY} = fields
+  return new Condition(source, objectType({config, state, info: objectType(fields, true)}))
+}
+
+const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
 
 function criteriaOf(options: FindOptions, now: number): Criteria<StreamInfo> {
   const {idle, created, leader, 'api-level': level} = options
@@ -64,10 +85,6 @@ function criteriaOf(options: FindOptions, now: number): Criteria<StreamInfo> {
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
   criteria.add(leader, (info) => info.cluster?.leader === leader)
   criteria.add(level, ({config}) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= level!)
-  if (options.expression !== undefined) {
-    const holds = compileFilter(options.expression, ['config', 'state', 'info'])
-    criteria.add(true, (info) => holds({config: info.config, state: info.state, info}))
-  }
   return criteria
 }
 

@@ -24,7 +24,11 @@ const LIST = [
   }),
 ]
 const found = (options: FindOptions) =>
-  LIST.filter(consumerFilter(options, NOW))
+  consumerFilter(
+    options,
+    () => {},
+    NOW,
+  )(LIST)
     .map(({name}) => name)
     .join(' ')
 
@@ -77,6 +81,6 @@ describe('incomplete responses of the API', () => {
     expect(String(renderConsumers([odd]))).toContain('│ odd')
     expect(String(renderConsumerReport([odd], {title: 'S', messages: new Map()}))).toContain('│ odd')
     expect(() => consumerWarnings(odd)).not.toThrow()
-    expect(consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1})(odd)).toBe(false)
+    expect(consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1}, () => {})([odd])).toEqual([])
   })
 })

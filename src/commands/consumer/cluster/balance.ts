@@ -17,11 +17,11 @@ export default class ConsumerClusterBalance extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerClusterBalance)
-    const matches = consumerFilter(flags)
+    const select = consumerFilter(flags, this.warn)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const listing = await listReachableConsumers(api, stream)
-    const consumers = listing.items.filter(matches)
+    const consumers = select(listing.items)
     const missing = describeMissingConsumers(stream, listing)
     if (consumers.length + missing.length === 0) this.notice(`No consumers on ${stream}`)
 

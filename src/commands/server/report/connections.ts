@@ -9,7 +9,7 @@ export default class ServerReportConnections extends ReportCommand {
   static override description =
     `The table shows the first 1,000 connections by --sort, unless --top changes that; JSON and CSV have all of them. Totals include all connections.
 
---filter uses the expressions of \`stream find --expression\` with the fields of the JSON output, such as name, ip, account, lang, in_msgs or server.name.`
+--filter can use the fields of the JSON output, such as name, ip, account, lang, in_msgs or server.name. \`nats help expressions\` describes the language.`
   static override aliases = ['server:report:conn', 'server:report:connz', 'server:report:conns']
   static override examples = examples(
     '--sort in-msgs --top 10',

@@ -1,0 +1,81 @@
+import {join} from 'node:path'
+import {createGenerator} from 'ts-json-schema-generator'
+import type {FieldShape} from '../src/lib/expression/server-types.ts'
+import {CONSUMER_FIELDS} from '../src/lib/jetstream/config/consumer-fields.ts'
+import type {Fields} from '../src/lib/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '../src/lib/jetstream/config/stream-fields.ts'
+
+const root = join(import.meta.dirname, '..')
+
+type Schema = {
+  $ref?: string
+  type?: string | string[]
+  anyOf?: Schema[]
+  items?: Schema
+  properties?: {[name: string]: Schema}
+  additionalProperties?: Schema | boolean
+}
+
+/** The file and the name of each type that filters can use. */
+const TYPES = {
+  stream: ['jetstream/streams.ts', 'StreamInfo'],
+  consumer: ['jetstream/consumers.ts', 'ConsumerInfo'],
+  connection: ['server/answers.ts', 'Connection'],
+  server: ['system/answer.ts', 'ServerInfo'],
+} as const
+
+/** Tables with the kinds of configuration fields, by type. */
+const TABLES: {[type: string]: Fields} = {StreamConfig: STREAM_FIELDS, ConsumerConfig: CONSUMER_FIELDS}
+
+/** The units of fields that are in no table. */
+const TIMES = /^(created|start|stop|last_active|last_activity|leader_since)$|(^|_)(ts|time)$/
+const TEXT_DURATIONS = ['rtt', 'uptime', 'idle']
+const NANOSECONDS = ['active', 'pause_remaining', 'inactive_threshold']
+
+/** Describes the fields of streams, consumers and connections, against which filters are checked. */
+export function describeServerFields(): {[type: string]: {[name: string]: FieldShape}} {
+  const generator = createGenerator({
+    path: join(root, `src/lib/{${Object.values(TYPES).map(([file]) => file)}}`),
+    tsconfig: join(root, 'tsconfig.json'),
+    skipTypeCheck: true,
+    encodeRefs: false,
+  })
+
+  const described = Object.entries(TYPES).map(([key, [, type]]) => {
+    const definitions = generator.createSchema(type).definitions as {[type: string]: Schema}
+    return [key, describeFields(definitions[type] ?? {}, definitions)]
+  })
+  return Object.fromEntries(described)
+}
+
+function describeFields({properties = {}}: Schema, definitions: {[type: string]: Schema}, table: Fields = {}) {
+  const shapes = Object.entries(properties).map(([name, schema]): [string, FieldShape] => {
+    const kind = table[name]?.kind
+    if (kind === 'time') return [name, 'time']
+    if (kind === 'duration') return [name, 'nanoseconds']
+    if (kind === 'durations') return [name, {items: 'nanoseconds'}]
+    if (typeof kind === 'object' && 'oneOf' in kind) return [name, {names: [...kind.oneOf]}]
+    return [name, describe(name, schema, definitions)]
+  })
+  return Object.fromEntries(shapes)
+}
+
+function describe(name: string, schema: Schema, definitions: {[type: string]: Schema}, table?: Fields): FieldShape {
+  const referred = schema.$ref?.replace('#/definitions/', '')
+  if (referred) return describe(name, definitions[referred] ?? {}, definitions, TABLES[referred])
+
+  const [option] = schema.anyOf ?? []
+  if (option) return describe(name, option, definitions)
+
+  const {items, properties, additionalProperties} = schema
+  if (items) return {items: describe('', items, definitions)}
+  if (properties) return {fields: describeFields(schema, definitions, table)}
+  if (typeof additionalProperties === 'object') return {values: describe('', additionalProperties, definitions)}
+
+  const [type] = [schema.type].flat()
+  if (type === 'boolean') return 'boolean'
+  if (type === 'number' || type === 'integer') return NANOSECONDS.includes(name) ? 'nanoseconds' : 'number'
+  if (type !== 'string') throw new TypeError(`filters have no type for the field ${name}: ${JSON.stringify(schema)}`)
+  if (TIMES.test(name)) return 'time'
+  return TEXT_DURATIONS.includes(name) ? 'duration' : 'text'
+}

@@ -1,0 +1,162 @@
+import {parseNanoseconds} from '../units.ts'
+import {
+  assume,
+  type CheckContext,
+  type Checked,
+  describe,
+  fault,
+  formatPath,
+  needKind,
+  readConstant,
+} from './check-context.ts'
+import {isNumeric, parseNumber} from './numbers.ts'
+import {formatTree} from './parse.ts'
+import {suggest} from './suggest.ts'
+import {isDate, isPartOfTime, parseInstant} from './times.ts'
+import {
+  DURATION,
+  hasFormat,
+  hasKind,
+  isNumberType,
+  isOnly,
+  isOpen,
+  listOptions,
+  mayBe,
+  NUMBER,
+  type ValueType,
+} from './types.ts'
+import {isNil, toText} from './values.ts'
+
+type Pair = [Checked, Checked]
+
+/** Checks the operands of `==`, and converts them to the same unit. @throws UsageError if they are never equal */
+export function checkEquality(context: CheckContext, left: Checked, right: Checked): Pair {
+  const [a, b] = convertPair(context, left, right)
+  checkConstant(context, a, b)
+  checkConstant(context, b, a)
+  if (mayBeEqual(a.type, b.type)) return [a, b]
+
+  const list = [a, b].find(({type}) => isOnly(type, 'list'))
+  const other = list === a ? b : a
+  const hint = list && `to look for an item, write ${formatTree(other.tree)} in ${formatTree(list.tree)}`
+  throw incomparable(context, a, b, hint)
+}
+
+/** Checks the operands of `<`, and converts them to the same unit. @throws UsageError if they have no order */
+export function checkOrder(context: CheckContext, operator: string, left: Checked, right: Checked): Pair {
+  for (const operand of [left, right]) {
+    if (readConstant(operand) === null) throw fault(context, operand.tree, 'nothing is less or greater than nil')
+    needKind(context, operand, operator, ['number', 'text'])
+  }
+  return convertPair(context, left, right)
+}
+
+/** Where the type of a field is not known, the data shows whether it can be equal to these constants. */
+export function assumeComparable(context: CheckContext, field: Checked, constants: Checked[]): void {
+  const values = constants.map(readConstant).filter((value) => !isNil(value))
+  if (values.length === 0 || !hasKind(field.type, 'any')) return
+
+  // One of the types is enough in `paid == true or paid == "true"`.
+  const path = formatPath(context, field.tree)
+  const earlier = context.assumptions.find(
+    (one) => one.kind === 'comparable' && one.path === path && toText(one.values) === toText(values),
+  )
+  if (earlier?.kind === 'comparable') earlier.values = earlier.values.concat(values)
+  else assume(context, field.tree, {kind: 'comparable', values}, field.tree)
+}
+
+const incomparable = (context: CheckContext, a: Checked, b: Checked, hint?: string) =>
+  fault(context, b.tree, `${describe(a)} and ${describe(b)}, so they cannot be compared`, hint)
+
+function convertPair(context: CheckContext, left: Checked, right: Checked): Pair {
+  // Times and durations in text are compared with "" to see whether they are set.
+  if (readConstant(right) === '' && mayBe(left.type, 'text')) return [left, right]
+  return [convert(context, left, right), convert(context, right, left)]
+}
+
+/** Converts an operand for a comparison with the other one. @throws UsageError for a constant that does not fit */
+function convert(context: CheckContext, operand: Checked, other: Checked): Checked {
+  const constant = readConstant(operand)
+  if (hasFormat(other.type, 'time')) {
+    checkTime(context, operand, other)
+    return operand
+  }
+
+  const lacksUnit = isNumeric(constant) && constant !== 0 && !hasFormat(operand.type, 'duration')
+  if (lacksUnit && hasFormat(other.type, 'duration') && isOnly(other.type, 'text')) {
+    throw incomparable(context, other, operand, `write a unit, such as "${constant}s"`)
+  }
+  const number = typeof constant === 'string' ? parseNumber(constant) : undefined
+  if (number !== undefined && isNumberType(other.type)) {
+    return {tree: {type: 'value', value: number, at: operand.tree.at}, type: NUMBER}
+  }
+
+  if (hasFormat(operand.type, 'duration') || hasFormat(other.type, 'duration')) return toDuration(context, operand)
+  if (typeof constant === 'string' && isNumberType(other.type)) throw incomparable(context, other, operand)
+  return operand
+}
+
+function checkTime(context: CheckContext, operand: Checked, time: Checked): void {
+  const constant = readConstant(operand)
+  const isTime = typeof constant !== 'string' || isPartOfTime(constant) || parseInstant(constant) !== undefined
+  if (isTime && mayBe(operand.type, 'text')) return
+  throw incomparable(context, time, operand, 'write a time such as "2026-01-31T08:15:00Z", or now() - duration("1h")')
+}
+
+/** Converts a text such as "1h" to nanoseconds. @throws UsageError for a constant that is no duration */
+export function toDuration(context: CheckContext, operand: Checked): Checked {
+  const {tree, type} = operand
+  const constant = readConstant(operand)
+  if (!hasKind(type, 'text', 'any')) return operand
+  if (typeof constant !== 'string')
+    return {tree: {type: 'call', name: 'duration', args: [tree], at: tree.at}, type: DURATION}
+
+  const value = parseNanoseconds(constant)
+  if (value === undefined) throw fault(context, tree, `${formatTree(tree)} is not a duration`, 'write it like "1h30m"')
+  return {tree: {type: 'value', value, at: tree.at}, type: DURATION}
+}
+
+/** @throws UsageError if a field never has the value of a constant */
+function checkConstant(context: CheckContext, field: Checked, constant: Checked): void {
+  const value = readConstant(constant)
+  const written = formatTree(constant.tree)
+  if (isNil(value)) return
+
+  if (hasKind(field.type, 'enum')) checkEnumValue(context, field, constant)
+
+  const isIncomplete = typeof value === 'string' && (isDate(value) || isPartOfTime(value))
+  if (isIncomplete && hasFormat(field.type, 'time')) {
+    const hint = `write ${formatTree(field.tree)} startsWith ${written}`
+    throw fault(context, constant.tree, `${describe(field)}, and ${written} is only a part of one`, hint)
+  }
+
+  const kind = isNumeric(value) ? 'number' : 'boolean'
+  if (typeof value !== 'string' && hasKind(field.type, 'text') && !mayBe(field.type, kind)) {
+    throw incomparable(context, field, constant, `write "${written}" in quotes`)
+  }
+}
+
+function checkEnumValue(context: CheckContext, field: Checked, constant: Checked): void {
+  const {type, tree} = field
+  const value = readConstant(constant)
+  const known = listOptions(type).flatMap((option) => (option.kind === 'enum' ? option.names : []))
+  const isName = typeof value === 'string'
+  if (isName && (known.includes(value) || hasKind(type, 'text'))) return
+  if (!isName && (!isNumeric(value) || hasKind(type, 'number'))) return
+
+  // Enums usually count from 0, so only a higher number can be one without a name.
+  const mayBeUnnamed = !isName && Number(value) >= known.length
+  if (mayBeUnnamed || isOpen(type) || hasKind(type, 'any')) {
+    assume(context, tree, {kind: 'enum', value, known}, tree)
+    return
+  }
+  const message = `${formatTree(tree)} has no value ${formatTree(constant.tree)}`
+  throw fault(context, constant.tree, message, suggest(String(value), known))
+}
+
+/** Kinds that can be equal to each other. */
+const FAMILIES: ValueType['kind'][][] = [['text', 'number', 'enum'], ['boolean'], ['list'], ['map', 'object']]
+
+function mayBeEqual(a: ValueType, b: ValueType): boolean {
+  return FAMILIES.some((kinds) => mayBe(a, ...kinds) && mayBe(b, ...kinds))
+}

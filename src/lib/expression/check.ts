@@ -1,0 +1,227 @@
+import type {Assumption} from './assumptions.ts'
+import {checkArithmetic, checkNumber} from './check-arithmetic.ts'
+import {assumeComparable, checkEquality, checkOrder} from './check-comparison.ts'
+import {
+  asPrinted,
+  type Binary,
+  type CheckContext,
+  type Checked,
+  combine,
+  describe,
+  fault,
+  needKind,
+  readConstant,
+  withoutDefault,
+} from './check-context.ts'
+import {checkMember, checkName} from './check-field.ts'
+import {FUNCTIONS} from './functions.ts'
+import {isNumeric, negate} from './numbers.ts'
+import {formatTree, type Tree} from './parse.ts'
+import {suggest} from './suggest.ts'
+import {
+  BOOLEAN,
+  DURATION,
+  findEntryType,
+  hasFormat,
+  hasKind,
+  isOnly,
+  mayBe,
+  NIL,
+  NUMBER,
+  TEXT,
+  union,
+  type ValueType,
+} from './types.ts'
+
+/**
+ * Checks a filter against the types of its names, and adds the conversions that these need.
+ *
+ * @param root an object whose fields are the names
+ * @returns also what the types cannot show
+ * @throws UsageError for names that do not exist, and for comparisons that never hold
+ */
+export function checkFilter(source: string, tree: Tree, root: ValueType): {tree: Tree; assumptions: Assumption[]} {
+  const context: CheckContext = {source, root, lists: [], assumptions: []}
+  const checked = check(context, tree)
+  if (!mayBe(checked.type, 'boolean')) {
+    throw fault(context, tree, `${describe(checked)}, which is neither true nor false`, 'compare it with a value')
+  }
+  return {tree: checked.tree, assumptions: context.assumptions}
+}
+
+function check(context: CheckContext, tree: Tree): Checked {
+  switch (tree.type) {
+    case 'value':
+      return {tree, type: findConstantType(tree.value)}
+    case 'name':
+      return checkName(context, tree)
+    case 'member':
+      return checkMember(context, check(context, tree.object), check(context, tree.key))
+    case 'list':
+      return toList(
+        tree,
+        tree.items.map((item) => check(context, item)),
+      )
+    case 'unary':
+      return checkUnary(context, tree)
+    case 'printed':
+      return asPrinted(check(context, tree.operand))
+    case 'binary':
+      return checkBinary(context, tree)
+    case 'choice':
+      return checkChoice(context, tree)
+    case 'call':
+      return checkCall(context, tree)
+  }
+}
+
+function findConstantType(value: unknown): ValueType {
+  if (value === null) return NIL
+  if (typeof value === 'boolean') return BOOLEAN
+  return typeof value === 'string' ? TEXT : NUMBER
+}
+
+const toList = ({at}: Tree, items: Checked[]): Checked => ({
+  tree: {type: 'list', items: items.map(({tree}) => tree), at},
+  type: {kind: 'list', item: union(...items.map(({type}) => type))},
+})
+
+/** Checks an operand of `and`, `or` or `not`. Any field can be one: it holds if it is set. */
+function checkCondition(context: CheckContext, tree: Tree): Tree {
+  const condition = check(context, tree)
+  if (['value', 'list'].includes(condition.tree.type) && !mayBe(condition.type, 'boolean')) {
+    const message = `${describe(condition)}, which is neither true nor false`
+    throw fault(context, tree, message, 'to compare with several values, write FIELD in ["a", "b"]')
+  }
+  // The other default values are false anyway.
+  return hasKind(condition.type, 'list', 'map', 'enum') ? withoutDefault(condition).tree : condition.tree
+}
+
+function checkUnary(context: CheckContext, tree: Tree & {type: 'unary'}): Checked {
+  const {operator, at} = tree
+  if (operator === '!' || operator === 'not') {
+    return {tree: {...tree, operand: checkCondition(context, tree.operand)}, type: BOOLEAN}
+  }
+
+  const operand = checkNumber(context, operator, check(context, tree.operand))
+  const value = readConstant(operand)
+  const type = hasFormat(operand.type, 'duration') ? DURATION : NUMBER
+  if (operator === '-' && isNumeric(value)) return {tree: {type: 'value', value: negate(value), at}, type}
+  return {tree: {...tree, operand: operand.tree}, type}
+}
+
+function checkChoice(context: CheckContext, tree: Tree & {type: 'choice'}): Checked {
+  const test = checkCondition(context, tree.test)
+  const yes = check(context, tree.yes)
+  const no = check(context, tree.no)
+  return {tree: {...tree, test, yes: yes.tree, no: no.tree}, type: union(yes.type, no.type)}
+}
+
+function checkBinary(context: CheckContext, tree: Binary): Checked {
+  const {operator} = tree
+  if (['and', '&&', 'or', '||'].includes(operator)) {
+    const left = checkCondition(context, tree.left)
+    return {tree: {...tree, left, right: checkCondition(context, tree.right)}, type: BOOLEAN}
+  }
+
+  const left = check(context, tree.left)
+  if (operator === 'in' && tree.right.type === 'list') return checkInList(context, tree, left, tree.right.items)
+
+  const right = check(context, tree.right)
+  switch (operator) {
+    case '==':
+    case '!=':
+      assumeComparable(context, left, [right])
+      assumeComparable(context, right, [left])
+      return combine(tree, checkEquality(context, prepareForNil(left, [right]), prepareForNil(right, [left])), BOOLEAN)
+    case '<':
+    case '<=':
+    case '>':
+    case '>=':
+      return combine(tree, checkOrder(context, operator, left, right), BOOLEAN)
+    case 'in':
+      return checkIn(context, tree, left, right)
+    case '??':
+      return combine(tree, [withoutDefault(left), right], union(left.type, right.type))
+    case 'contains':
+    case 'startsWith':
+    case 'endsWith':
+    case 'matches':
+      return combine(tree, [asPrinted(left), right], BOOLEAN)
+    default:
+      return checkArithmetic(context, tree, left, right)
+  }
+}
+
+/** A comparison with nil asks whether a field is set. */
+function prepareForNil(operand: Checked, others: Checked[]): Checked {
+  return others.some((other) => readConstant(other) === null) ? withoutDefault(operand) : operand
+}
+
+/** Checks `value in [a, b]` like a comparison with each item. */
+function checkInList(context: CheckContext, tree: Binary, value: Checked, trees: Tree[]): Checked {
+  const items = trees.map((item) => check(context, item))
+  assumeComparable(context, value, items)
+
+  const left = prepareForNil(value, items)
+  const pairs = items.map((item) => checkEquality(context, left, item))
+  const converted = pairs.find(([one]) => one !== left)?.[0] ?? left
+  const list = toList(
+    tree.right,
+    pairs.map(([, item]) => item),
+  )
+  return combine(tree, [converted, list], BOOLEAN)
+}
+
+function checkIn(context: CheckContext, tree: Binary, item: Checked, container: Checked): Checked {
+  const {type} = container
+  if (!mayBe(type, 'list', 'map', 'object')) {
+    const hint = `to search in a text, write ${formatTree(container.tree)} contains ${formatTree(item.tree)}`
+    throw fault(context, container.tree, `${describe(container)}, which in cannot use`, hint)
+  }
+
+  if (container.tree.type === 'binary' && container.tree.operator === '..') {
+    needKind(context, item, 'a range', ['number', 'text'])
+    return combine(tree, [item, container], BOOLEAN)
+  }
+  if (hasKind(type, 'list')) {
+    const [, converted] = checkEquality(context, {tree: container.tree, type: findEntryType(type)}, item)
+    return combine(tree, [converted, container], BOOLEAN)
+  }
+
+  const field = checkMember(context, container, item, true)
+  if (!isOnly(type, 'object')) return combine(tree, [item, container], BOOLEAN)
+  const nil: Tree = {type: 'value', value: null, at: tree.at}
+  return {tree: {...tree, operator: '!=', left: withoutDefault(field).tree, right: nil}, type: BOOLEAN}
+}
+
+function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked {
+  const {name} = tree
+  const called = FUNCTIONS.get(name)
+  if (!called) throw fault(context, tree, `unknown function ${name}`, suggest(name, [...FUNCTIONS.keys()]))
+
+  const [least, most] = called.arity
+  if (tree.args.length < least || tree.args.length > most) {
+    const problem = tree.args.length < least ? 'too few' : 'too many'
+    throw fault(context, tree, `${name} has ${problem} arguments`, '`nats help expressions` lists the functions')
+  }
+
+  const isPlain = 'apply' in called
+  const args = tree.args.slice(0, isPlain ? undefined : 1).map((arg) => asPrinted(check(context, arg)))
+  const [first] = args
+  if (first && called.takes) needKind(context, first, name, called.takes)
+
+  if (first && !isPlain) {
+    const inner = {...context, lists: [...context.lists, first]}
+    const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
+    args.push(called.isPredicate ? {tree: checkCondition(inner, each), type: BOOLEAN} : check(inner, each))
+  }
+
+  const type = typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
+  // This also reports a wrong constant, as in duration("1 hour"), before anything is read.
+  if (isPlain && first && args.every((arg) => arg.tree.type === 'value')) {
+    const value = called.apply(...args.map(readConstant))
+    if (isNumeric(value)) return {tree: {type: 'value', value, at: tree.at}, type}
+  }
+  return {tree: {...tree, args: args.map((arg) => arg.tree)}, type}
+}

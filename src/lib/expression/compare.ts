@@ -1,0 +1,102 @@
+import {UsageError} from '../errors.ts'
+import {parseNanoseconds} from '../units.ts'
+import {HeaderValues} from './headers.ts'
+import {compareNumbers, Decimal, isNumeric, type Numeric} from './numbers.ts'
+import {compareTimes, isPartOfTime, looksLikeTime} from './times.ts'
+import {
+  type Fields,
+  findNumber,
+  formatValue,
+  isContainer,
+  isNil,
+  toNumber,
+  toSingle,
+  unwrap,
+  wrongValue,
+} from './values.ts'
+
+/** Whether two values are the same for a user: `5` and `"5"` are, and so is a time in two zones. */
+export function isEqual(a: unknown, b: unknown): boolean {
+  if (a === b) return true
+  if (typeof a === 'string' && typeof b === 'string') return isEqualText(a, b)
+  if (isNil(a) || isNil(b)) return isNil(a) && isNil(b)
+  if (isContainer(a) && isContainer(b)) return hasEqualEntries(unwrap(a) as Fields, unwrap(b) as Fields)
+  if (a instanceof HeaderValues) return a.values.some((value) => isEqual(value, b))
+  if (b instanceof HeaderValues) return isEqual(b, a)
+
+  const left = findNumber(a)
+  const right = findNumber(b)
+  if (left === undefined || right === undefined) return false
+  return Object.is(left, right) || compareNumbers(round(left, a, b), round(right, b, a)) === 0
+}
+
+/** A duration as Protobuf prints it. In other texts, such as `3d` and `3D`, the letter is rarely a unit. */
+const SECONDS = /^-?\d+(?:\.\d+)?s$/
+
+function isEqualText(a: string, b: string): boolean {
+  if (looksLikeTime(b)) return looksLikeTime(a) && compareTimes(a, b) === 0
+  const isSeconds = (text: string) => text.endsWith('s') && SECONDS.test(text)
+  return (isSeconds(a) || isSeconds(b)) && compareDurations(a, b) === 0
+}
+
+function hasEqualEntries(a: Fields, b: Fields): boolean {
+  const keys = Object.keys(a)
+  if (Array.isArray(a) !== Array.isArray(b) || keys.length !== Object.keys(b).length) return false
+  return keys.every((key) => Object.hasOwn(b, key) && isEqual(a[key], b[key]))
+}
+
+/** A constant with many digits is rounded for a double, whose digits were rounded, too. */
+function round(number: Numeric, value: unknown, other: unknown): Numeric {
+  return value instanceof Decimal && typeof other === 'number' && !Number.isInteger(other) ? Number(value) : number
+}
+
+/**
+ * Below 0 if `a` is less than `b`, 0 if they are equal, and NaN if one is nil or NaN.
+ *
+ * @throws UsageError for values without an order
+ */
+export function compare(a: unknown, b: unknown): number {
+  if (isNil(a) || isNil(b)) return Number.NaN
+  if (isNumeric(a) || isNumeric(b)) return compareNumbers(round(toNumber(a), a, b), round(toNumber(b), b, a))
+
+  const left = toSingle(a)
+  const right = toSingle(b)
+  if (typeof left === 'string' && typeof right === 'string') return compareTexts(left, right)
+  throw new UsageError(`${formatValue(a)} is neither less nor greater than ${formatValue(b)}`)
+}
+
+const DECIMAL = /^-?\d+(?:\.\d+)?$/
+/** Versions and IPv4 addresses. */
+const DOTTED = /^v?\d+(?:\.\d+)*$/
+
+/** Texts that show times, numbers, versions or durations have the order of these. */
+function compareTexts(a: string, b: string): number {
+  const isLeftTime = looksLikeTime(a)
+  const isRightTime = looksLikeTime(b)
+  if (isLeftTime && isRightTime) return compareTimes(a, b)
+  if (isLeftTime || isRightTime) {
+    const other = isLeftTime ? b : a
+    if (other !== '' && !isPartOfTime(other)) throw wrongValue(other, 'a time')
+    return compareLetters(a, b)
+  }
+
+  if (DECIMAL.test(a) && DECIMAL.test(b)) return compareNumbers(toNumber(a), toNumber(b))
+  if (DOTTED.test(a) && DOTTED.test(b)) return compareDotted(a, b)
+  return compareDurations(a, b) ?? compareLetters(a, b)
+}
+
+const compareLetters = (a: string, b: string): number => Number(a > b) - Number(a < b)
+
+function compareDotted(a: string, b: string): number {
+  const left = a.replace('v', '').split('.')
+  const right = b.replace('v', '').split('.')
+  const differences = left.map((part, i) => Number(part) - Number(right[i] ?? part))
+  return differences.find((difference) => difference !== 0) ?? left.length - right.length
+}
+
+/** Undefined unless both are durations. */
+function compareDurations(a: string, b: string): number | undefined {
+  const right = parseNanoseconds(b)
+  const left = right === undefined ? undefined : parseNanoseconds(a)
+  return left === undefined || right === undefined ? undefined : compareNumbers(left, right)
+}

@@ -1,0 +1,70 @@
+import {UsageError} from '../errors.ts'
+import {type Doubt, Observer} from './assumptions.ts'
+import {checkFilter} from './check.ts'
+import {compileTree, type Evaluate, type Scope} from './evaluate.ts'
+import {faultAt, parseExpression} from './parse.ts'
+import type {ValueType} from './types.ts'
+import {formatValue} from './values.ts'
+
+/** A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/expressions.md has the language. */
+export class Condition {
+  /** Has to see the data, to find the mistakes that types cannot show. */
+  readonly observer: Observer
+  private readonly source: string
+  private readonly flag: string
+  private readonly evaluate: Evaluate
+
+  /**
+   * @param names an object whose fields are the names that the expression may use
+   * @throws UsageError for an invalid expression
+   */
+  constructor(source: string, names: ValueType, flag = '--expression') {
+    this.source = source
+    this.flag = flag
+    try {
+      const {tree, assumptions} = checkFilter(source, parseExpression(source), names)
+      this.evaluate = compileTree(tree)
+      this.observer = new Observer(assumptions)
+    } catch (error) {
+      throw this.addFlag(error)
+    }
+  }
+
+  /** @throws UsageError for values that the expression cannot use, or if its result is neither true nor false */
+  holds(scope: Scope): boolean {
+    try {
+      const result = this.evaluate(scope) ?? false
+      if (typeof result === 'boolean') return result
+      throw new UsageError(`${this.source} is ${formatValue(result)}, which is neither true nor false`)
+    } catch (error) {
+      throw this.addFlag(error)
+    }
+  }
+
+  toError({text, hint, at}: Doubt): UsageError {
+    return faultAt(this.source, at, `${this.flag}: ${text}`, hint)
+  }
+
+  toWarning({text, hint}: Doubt): string {
+    return `${this.flag}: ${text}${hint ? `; ${hint}` : ''}`
+  }
+
+  /**
+   * For streams, consumers and connections, whose fields are known: to be called after the observer has seen all of
+   * them, and before any is printed.
+   *
+   * @param hasMatches whether something is selected
+   * @throws UsageError for a name that neither the types nor the data have
+   */
+  confirm(noun: string, hasMatches: boolean, warn: (text: string) => void): void {
+    const doubts = this.observer.listDoubts(noun, false)
+    // It is normal that nothing has a key of the metadata. If a similar key exists, the selection is probably wrong.
+    const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
+    if (mistake) throw this.toError(mistake)
+    for (const doubt of doubts) warn(this.toWarning(doubt))
+  }
+
+  private addFlag(error: unknown): unknown {
+    return error instanceof UsageError ? new UsageError(`${this.flag}: ${error.message}`, error.hint) : error
+  }
+}

@@ -1,0 +1,152 @@
+import {toInteger} from '../integers.ts'
+import {isoTime, parseNanoseconds} from '../units.ts'
+import {compare} from './compare.ts'
+import {HeaderValues} from './headers.ts'
+import {add, isNumeric, type Numeric, negate, toBigInt} from './numbers.ts'
+import {parseInstant} from './times.ts'
+import {
+  BOOLEAN,
+  DURATION,
+  findEntryType,
+  hasKind,
+  listOptions,
+  NUMBER,
+  TEXT_OR_NUMBER,
+  TIME,
+  union,
+  type ValueType,
+} from './types.ts'
+import {isNil, listEntries, listKeys, toNumber, toSingle, toText, unwrap, wrongValue} from './values.ts'
+
+type Signature = {
+  /** The least and the greatest number of arguments. */
+  arity: [number, number]
+  /** The kinds that the first argument can have, if not all. */
+  takes?: ValueType['kind'][]
+  /** @param args for a function of a list: its type, and that of the results for its entries */
+  result: ValueType | ((args: ValueType[]) => ValueType)
+}
+
+type PlainFunction = Signature & {apply(...values: unknown[]): unknown}
+
+/** A function of a list and an expression, in which `#` is the current entry. */
+type ListFunction = Signature & {
+  /** Whether the expression is a condition. */
+  isPredicate: boolean
+  applyToEntries(entries: unknown[], evaluate: (entry: unknown) => unknown): unknown
+}
+
+const CONTAINERS: Signature['takes'] = ['list', 'map', 'object']
+const TEXTS: ValueType = {kind: 'list', item: TEXT_OR_NUMBER}
+
+/** A function that changes a text, or each value of a header. */
+const changeText = (change: (text: string) => string): PlainFunction => ({
+  arity: [1, 1],
+  result: TEXT_OR_NUMBER,
+  apply: (value) =>
+    value instanceof HeaderValues && value.values.length > 1
+      ? new HeaderValues(value.values.map(change))
+      : change(toText(value)),
+})
+
+/** A function of one value, which leaves nil as it is. */
+const convert = (result: ValueType, apply: (value: unknown) => unknown): PlainFunction => ({
+  arity: [1, 1],
+  result,
+  apply: (value) => (isNil(value) ? undefined : apply(toSingle(value))),
+})
+
+const convertNumber = (apply: (value: Numeric) => unknown): PlainFunction =>
+  convert(NUMBER, (value) => apply(typeof value === 'boolean' ? Number(value) : toNumber(value)))
+
+function truncate(value: Numeric): Numeric {
+  if (typeof value === 'number') return Math.trunc(value)
+  return toInteger(toBigInt(value))
+}
+
+function toDuration(value: unknown): unknown {
+  if (isNumeric(value)) return value
+  // Servers omit a duration that they have not measured yet.
+  if (value === '') return undefined
+  const nanoseconds = typeof value === 'string' ? parseNanoseconds(value) : undefined
+  if (nanoseconds === undefined) throw wrongValue(value, 'a duration such as "1h30m"')
+  return nanoseconds
+}
+
+function toTime(value: unknown): unknown {
+  if (parseInstant(value) === undefined) throw wrongValue(value, 'a time such as "2026-01-31T08:15:00Z"')
+  return value
+}
+
+function measure(value: unknown): number {
+  if (typeof value !== 'string') return listEntries(value).length
+  // A character outside of the first plane has two code units.
+  return value.length - (value.match(/[\ud800-\udbff][\udc00-\udfff]/g)?.length ?? 0)
+}
+
+/** `min` or `max` of values and of the items of lists. */
+const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
+  arity: [1, Infinity],
+  result: (args) =>
+    union(...args.flatMap(listOptions).map((type) => (hasKind(type, 'list') ? findEntryType(type) : type))),
+  apply(...values) {
+    let best: unknown
+    for (const value of values.flatMap(unwrap)) {
+      if (isNil(best) || isBetter(compare(value, best))) best = value
+    }
+    return best
+  },
+})
+
+const withPredicate = (result: Signature['result'], applyToEntries: ListFunction['applyToEntries']): ListFunction => ({
+  arity: [1, 2],
+  takes: CONTAINERS,
+  result,
+  isPredicate: true,
+  applyToEntries,
+})
+
+const listOfEntries = (args: ValueType[]): ValueType => ({
+  kind: 'list',
+  item: findEntryType(union(...args.slice(0, 1))),
+})
+
+function sum(entries: unknown[], evaluate: (entry: unknown) => unknown): Numeric {
+  return entries.reduce<Numeric>((total, entry) => add(total, toNumber(evaluate(entry) ?? 0)), 0)
+}
+
+/** The functions of expressions. They throw a UsageError for values that they cannot use. */
+export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
+  Object.entries({
+    len: {arity: [1, 1], takes: ['text', 'enum', ...CONTAINERS], result: NUMBER, apply: measure},
+    lower: changeText((text) => text.toLowerCase()),
+    upper: changeText((text) => text.toUpperCase()),
+    trim: changeText((text) => text.trim()),
+    split: {arity: [2, 2], result: TEXTS, apply: (text, separator) => toText(text).split(toText(separator))},
+    string: {arity: [1, 1], result: TEXT_OR_NUMBER, apply: toText},
+    abs: convertNumber((value) => (Number(value) < 0 ? negate(value) : value)),
+    int: convertNumber(truncate),
+    float: convertNumber(Number),
+    min: choose((order) => order < 0),
+    max: choose((order) => order > 0),
+    keys: {arity: [1, 1], takes: CONTAINERS, result: TEXTS, apply: listKeys},
+    values: {arity: [1, 1], takes: CONTAINERS, result: listOfEntries, apply: listEntries},
+    now: {arity: [0, 0], result: TIME, apply: () => isoTime(Date.now())},
+    date: convert(TIME, toTime),
+    duration: convert(DURATION, toDuration),
+    all: withPredicate(BOOLEAN, (entries, holds) => entries.every(holds)),
+    any: withPredicate(BOOLEAN, (entries, holds) => entries.some(holds)),
+    none: withPredicate(BOOLEAN, (entries, holds) => !entries.some(holds)),
+    one: withPredicate(BOOLEAN, (entries, holds) => entries.filter(holds).length === 1),
+    count: withPredicate(NUMBER, (entries, holds) => entries.filter(holds).length),
+    filter: withPredicate(listOfEntries, (entries, holds) => entries.filter(holds)),
+    map: {
+      arity: [1, 2],
+      takes: CONTAINERS,
+      result: (args) => ({kind: 'list', item: union(...args.slice(1))}),
+      isPredicate: false,
+      applyToEntries: (entries, evaluate) => entries.map(evaluate),
+    },
+    sum: {arity: [1, 2], takes: CONTAINERS, result: NUMBER, isPredicate: false, applyToEntries: sum},
+  } satisfies {[name: string]: PlainFunction | ListFunction}),
+)
