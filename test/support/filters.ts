@@ -110,6 +110,7 @@ export async function checkFilters<Name extends string>(
     expect({source, selected, warnings}).toEqual({source, selected: meant, warnings: []})
 
     const wrong = combine(below(4), mistake).source
-    await expect(async () => select(wrong, () => {}), wrong).rejects.toBeInstanceOf(UsageError)
+    const outcome = await (async () => select(wrong, () => {}))().catch((error) => error)
+    expect({wrong, outcome}).toEqual({wrong, outcome: expect.any(UsageError)})
   }
 }

@@ -42,7 +42,7 @@ const FIELDS = {
     wrong: ['"heavy"'],
     choices: [choice(0, '0', '0.0'), choice(0.1, '0.1'), choice(0.3, '0.3', '0.1 + 0.2'), choice(19.99, '19.99')],
   },
-  sent: {paths: ['decoded.sent'], wrong: ['"true"', '1'], choices: [choice(false, 'false'), choice(true, 'true')]},
+  sent: {paths: ['decoded.sent'], wrong: ['"yes"', '1'], choices: [choice(false, 'false'), choice(true, 'true')]},
   state: {paths: ['decoded.state'], wrong: ['1'], choices: [choice('OPEN', '"OPEN"'), choice('PAID', '"PAID"')]},
   at: {
     paths: ['decoded.at'],

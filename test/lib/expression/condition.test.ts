@@ -34,6 +34,7 @@ const scope = {
     long: '0.100000000000000000001',
     float: 0.1,
     none: null,
+    yes: true,
     wait: '90s',
     at: '2026-01-31T08:15:00.000000001Z',
     nan: 'NaN',
@@ -191,7 +192,7 @@ describe('Condition', () => {
     'config.retention == "newer"',
     'config.mirror.external.api == nil',
     'config.metadata.owner == nil',
-    'body.float == true or body.float == 0.1',
+    'body.yes == true or body.yes == "true"',
     'config.metadata.tema == "shop"',
   ])('accepts what only the data or only our types have: %s', (source) => {
     expect(findError(source)).toBe('none')
