@@ -1,7 +1,12 @@
-import {test} from 'vitest'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {onTestFinished, test} from 'vitest'
 import type {Codec} from '../../../src/lib/bodies/codec.ts'
 import {Decoder} from '../../../src/lib/bodies/decoder.ts'
 import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../../../src/lib/bodies/filter.ts'
+import {openAvro} from '../../../src/lib/bodies/formats/avro.ts'
+import {openProtobuf} from '../../../src/lib/bodies/formats/protobuf.ts'
 import {loadCodecs} from '../../../src/lib/bodies/load.ts'
 import type {HeaderList} from '../../../src/lib/message/headers.ts'
 import {checkFilters, choice, type FilterField} from '../../support/filters.ts'
@@ -92,3 +97,45 @@ test.each(['json', 'msgpack', 'cbor'])(
     await checkFormat(codecs.get(decode), await Decoder.open({decode, form: 'raw', warn() {}}), FIELDS)
   },
 )
+
+function writeSchema(name: string, text: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'nats-filter-'))
+  onTestFinished(() => rmSync(folder, {recursive: true}))
+  writeFileSync(join(folder, name), text)
+  return join(folder, name)
+}
+
+const STATE: FilterField = {...FIELDS.state, wrong: ['"open"', '"SENT"', '1']}
+
+test('a filter of protobuf gives the answer that its author meant, or an error', async () => {
+  const path = writeSchema(
+    'order.proto',
+    `syntax = "proto3";
+    import "google/protobuf/timestamp.proto";
+    enum State { OPEN = 0; PAID = 1; }
+    message Order {
+      message Item { uint32 count = 1; }
+      string order_id = 1; int64 cents = 2; float weight = 3; bool sent = 4; State state = 5;
+      google.protobuf.Timestamp at = 6; repeated Item items = 7;
+    }`,
+  )
+  const order_id = {...FIELDS.order_id, paths: ['decoded.order_id', 'decoded.orderId']}
+  const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})
+  await checkFormat(await openProtobuf(path), decoder, {...FIELDS, order_id, state: STATE})
+})
+
+test('a filter of avro gives the answer that its author meant, or an error', async () => {
+  const types = {
+    order_id: ['null', 'string'],
+    cents: 'long',
+    weight: {type: 'bytes', logicalType: 'decimal', precision: 6, scale: 2},
+    sent: 'boolean',
+    state: {type: 'enum', name: 'State', symbols: ['OPEN', 'PAID']},
+    at: {type: 'long', logicalType: 'timestamp-millis'},
+    items: {type: 'array', items: {type: 'record', name: 'Item', fields: [{name: 'count', type: 'int'}]}},
+  }
+  const fields = Object.entries(types).map(([name, type]) => ({name, type}))
+  const path = writeSchema('order.avsc', JSON.stringify({type: 'record', name: 'Order', fields}))
+  const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})
+  await checkFormat(openAvro(path), decoder, {...FIELDS, state: STATE})
+})
