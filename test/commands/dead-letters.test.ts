@@ -213,6 +213,8 @@ test('messages in another JetStream domain are shown and published again', async
   await hub.nats.fails('dead-letters drop --all --messages --force', 1, 'message 1 of EDGE cannot be deleted')
   const {stderr} = await hub.nats('dead-letters ls --subject edge.x')
   expect(stderr).toContain('Omitted 1 dead letter, because the message cannot be read now')
+  const dropped = await hub.nats(['dead-letters', 'drop', '--force', '--expression', 'data != "keep"'])
+  expect(dropped.stderr).toContain('Omitted 1 dead letter, because the message cannot be read now')
   expect(await hub.nats.json('dead-letters ls')).toHaveLength(1)
 })
 

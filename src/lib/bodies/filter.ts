@@ -37,7 +37,8 @@ export class MessageScope {
   private text: string | undefined
   private decoder: Decoder | undefined
   private inspect: (() => unknown) | undefined
-  private printed: Map<object, object> | undefined
+  private printedBody: unknown
+  private pairs: Map<object, object> | undefined
 
   constructor(message: Message | undefined, place?: Place) {
     this.message = message
@@ -89,13 +90,18 @@ export class MessageScope {
   }
 
   [PRINTED](object: object, field?: string): unknown {
-    const {decoder, message, body} = this
-    if (message && decoder?.hasSchemas && body !== undefined) {
-      this.printed ??= pairObjects(body, decoder.peek(message, 'printed'))
-    }
-
-    const printed = this.printed?.get(object) ?? object
+    const printed = this.findPrinted(object) ?? object
     return field === undefined ? printed : findPrintedField(object, printed, field)
+  }
+
+  private findPrinted(object: object): unknown {
+    const {decoder, message, body} = this
+    if (!message || !decoder?.hasSchemas || body === undefined) return undefined
+
+    this.printedBody ??= decoder.peek(message, 'printed')
+    if (object === body) return this.printedBody
+    this.pairs ??= pairObjects(body, this.printedBody)
+    return this.pairs.get(object)
   }
 }
 

@@ -13,9 +13,10 @@ export function findPrintedField(inspected: unknown, printed: unknown, key: stri
   if (same !== undefined || typeof key === 'number' || !isContainer(printed)) return same
 
   const value = readField(inspected, key)
-  const jsonName = toJsonName(key)
   if (value === undefined) return undefined
-  if (readField(inspected, jsonName) === value && jsonName !== key) return readField(printed, jsonName)
+
+  const jsonName = key.includes('_') ? toJsonName(key) : key
+  if (jsonName !== key && readField(inspected, jsonName) === value) return readField(printed, jsonName)
   if (!value) return undefined
 
   // The schema can choose any JSON name. The field has the same value under both.

@@ -108,8 +108,9 @@ export function toDuration(context: CheckContext, operand: Checked): Checked {
   const {tree, type} = operand
   const constant = readConstant(operand)
   if (!hasKind(type, 'text', 'any')) return operand
-  if (typeof constant !== 'string')
+  if (typeof constant !== 'string') {
     return {tree: {type: 'call', name: 'duration', args: [tree], at: tree.at}, type: DURATION}
+  }
 
   const value = parseNanoseconds(constant)
   if (value === undefined) throw fault(context, tree, `${formatTree(tree)} is not a duration`, 'write it like "1h30m"')

@@ -7,8 +7,10 @@ const simplify = (name: string): string => name.toLowerCase().replace(/[-_]/g, '
 
 /** The known name that differs from this one only by a typing error. */
 export function findSimilar(name: string, known: string[]): string | undefined {
+  const wanted = simplify(name)
   const simple = known.map(simplify)
-  const near = nearest(simplify(name), simple)
+  // Of equally near names the first is taken, and the first letter is rarely the wrong one.
+  const near = nearest(wanted, [...simple.filter((other) => other[0] === wanted[0]), ...simple])
   return near === undefined ? undefined : known[simple.indexOf(near)]
 }
 

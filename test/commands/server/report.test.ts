@@ -23,7 +23,7 @@ const json = (words: string) => system.nats.json(`server report ${words}`)
 
 testRefusals('server report connections', [
   [['--filter', '('], '--filter: unexpected'],
-  ['--filter nonsense', '--filter: unknown name nonsense'],
+  [['--filter', 'in_msgs == "many"'], '--filter: in_msgs is a number and "many" is a text'],
   ['--subject a', '--subject needs --account'],
   ['--closed-reason x --state open', '--closed-reason needs --state closed or all'],
   ['--sort bogus', 'in-bytes, out-bytes, in-msgs, out-msgs, uptime, cid, subs'],
@@ -87,6 +87,10 @@ describe('connections', () => {
       {name: 'c1050', account: 'APP', subscriptions_list: ['crowd.1050'], server: {name: 'N1'}},
       {name: 'busy, "very"', server: {name: 'N2'}},
     ])
+  })
+
+  test('are not selected by a field that none of them has', async () => {
+    await system.nats.fails('server report connections --filter in_mgs!=0', 2, 'no connection has the field in_mgs')
   })
 
   test('include closed ones', async () => {
