@@ -6,6 +6,7 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   bodies: {page: 'bodies.md', summary: 'Decode and encode bodies, with and without schemas'},
   safety: {page: 'safety.md', summary: 'Read-only contexts, and changes that delete messages'},
   output: {page: 'output.md', summary: 'JSON, exit codes, and what stays the same'},
+  expressions: {page: 'expressions.md', summary: 'Filters of --expression, and templates'},
   checks: {page: 'checks.md', summary: 'Monitoring checks and their thresholds'},
   'apply-files': {page: 'apply.md', summary: 'Files for apply, diff and export'},
   'bench-plans': {page: 'bench-plans.md', summary: 'Files for several benchmarks'},

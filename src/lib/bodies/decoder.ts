@@ -1,5 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {CliError, ExitCode} from '../errors.ts'
+import {ANY, union, type ValueType} from '../expression/types.ts'
 import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
@@ -32,7 +33,10 @@ type Loaded = {
 }
 
 /** `bytes` has the text to print if the body has no format. */
-type Decoded = {value: unknown; bytes?: Buffer}
+type Decoded = {value: unknown; bytes?: Buffer; inspect?: () => unknown}
+
+/** Which value of a body: the one that is printed, or the one for filters (see Codec). */
+type View = 'printed' | 'inspected'
 
 /** Messages about more kinds of problems would hide the output. */
 const MAX_REPORTS = 10
@@ -75,6 +79,17 @@ export class Decoder {
     return this.options.isOnlyHinting === true
   }
 
+  get hasSchemas(): boolean {
+    return this.loaded.schemas.listCodecs().length > 0
+  }
+
+  /** The type of the values for filters. Formats without a schema can have any. */
+  get type(): ValueType {
+    const {codecs, schemas, withoutSchema} = this.loaded
+    const types = [...schemas.listCodecs(), ...codecs.values(), ...withoutSchema.values()].map(({type}) => type ?? ANY)
+    return types.length > 0 && !this.kind?.isHex ? union(...types) : ANY
+  }
+
   /**
    * Decodes the body of a message for its output: replaces it with JSON, indented for text, or with --json adds
    * `decoded`. A body that cannot be decoded stays as it is.
@@ -84,8 +99,12 @@ export class Decoder {
     this.total++
     try {
       const decoded = this.decode(message)
-      if (!decoded) this.hint(message)
-      else if (form === 'json') message.decoded = toJson(decoded.value)
+      if (!decoded) {
+        this.hint(message)
+        return
+      }
+      message.inspect = decoded.inspect
+      if (form === 'json') message.decoded = toJson(decoded.value)
       else message.data = decoded.bytes ?? Buffer.from(toJson(decoded.value, form === 'text' ? 2 : undefined))
     } catch (error) {
       this.failures++
@@ -111,7 +130,7 @@ export class Decoder {
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
   matches(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
-    const {result, problem} = this.evaluate(message, holds)
+    const {result, problem} = this.evaluate(message, holds, 'inspected')
     if (problem) this.miss(message, problem)
     return result && !problem
   }
@@ -134,12 +153,16 @@ export class Decoder {
     return result
   }
 
-  private evaluate(message: Message, holds: (decoded: () => unknown) => boolean): {result: boolean; problem?: Error} {
+  private evaluate(
+    message: Message,
+    holds: (decoded: () => unknown) => boolean,
+    view?: View,
+  ): {result: boolean; problem?: Error} {
     let found: Decoded | undefined
     let problem: Error | undefined
     const result = holds(() => {
       try {
-        if (!problem) found ??= this.decode(message)
+        if (!problem) found ??= this.decode(message, view)
       } catch (error) {
         problem = error as Error
       }
@@ -151,6 +174,15 @@ export class Decoder {
   private miss({subject}: Message, {message}: Error): void {
     this.missed++
     this.report('failure', `A body on "${subject}" does not match: ${message}`)
+  }
+
+  /** A value of the body; undefined if it cannot be decoded, which is not reported. */
+  peek(message: Message, view: View): unknown {
+    try {
+      return this.decode(message, view)?.value
+    } catch {
+      return undefined
+    }
   }
 
   /** The decoded body as text, or else the body as it is. */
@@ -165,7 +197,7 @@ export class Decoder {
   /**
    * Returns undefined if there is nothing to decode. @throws Error that names the format that the body does not have
    */
-  private decode(message: Message): Decoded | undefined {
+  private decode(message: Message, view: View = 'printed'): Decoded | undefined {
     const {kind, isOnlyHinting} = this
     if (isOnlyHinting) return undefined
     const {subject, headers, data} = message
@@ -179,8 +211,11 @@ export class Decoder {
     const decompressed = compression ? this.decompress(body, compression) : this.decompressDetected(body, codec)
     if (!codec) return decompressed && {value: toTextOrBase64(decompressed), bytes: decompressed}
 
+    const bytes = decompressed ?? body
+    const inspect = codec.inspect && (() => codec.inspect?.(bytes))
+    if (inspect && view === 'inspected') return {value: readAs(codec.name, inspect)}
     const note = (text: string) => this.report(text, `A body on "${subject}" ${text}`)
-    return {value: readAs(codec.name, () => codec.decode(decompressed ?? body, note))}
+    return {value: readAs(codec.name, () => codec.decode(bytes, note)), inspect}
   }
 
   /**

@@ -1,8 +1,10 @@
+import {ANY} from '../expression/types.ts'
 import {Format, type PrintedKind} from '../message/format.ts'
 import type {MessageForm} from '../message/record.ts'
 import type {DecodeOptions} from './choose.ts'
 import {Decoder} from './decoder.ts'
-import {type Filter, messageFilter} from './filter.ts'
+import {compileField} from './field.ts'
+import {type Filter, openFilter} from './filter.ts'
 
 /** How received messages are printed. */
 export type Printing = {form: MessageForm; format?: Format; decoder?: Decoder; filter?: Filter}
@@ -26,10 +28,11 @@ type Options = {
  */
 export async function openPrinting(options: Options): Promise<Printing> {
   const {kind, decoding, mayHint, expression, warn} = options
-  const format = options.format === undefined ? undefined : new Format(options.format, kind)
-  const form = format ? 'raw' : options.form
+  const form = options.format === undefined ? options.form : 'raw'
   const decoder = decoding && (await Decoder.open({...decoding, form, warn}))
-  const filter = expression === undefined ? undefined : messageFilter(expression, decoder, warn)
+  const findField = (path: string) => compileField(path, decoder?.type ?? ANY)
+  const format = options.format === undefined ? undefined : new Format(options.format, kind, findField)
+  const filter = expression === undefined ? undefined : openFilter(expression, decoder, warn, kind !== 'message')
   const hinting = mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, warn}) : undefined
   return {form: options.form, format, decoder: decoder ?? hinting, filter}
 }

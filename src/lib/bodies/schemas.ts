@@ -47,6 +47,10 @@ export class Schemas {
     }
   }
 
+  listCodecs(): Codec[] {
+    return this.list.map(({codec}) => codec)
+  }
+
   has(format: FormatName): boolean {
     return this.list.some((schema) => schema.format === format)
   }
