@@ -30,7 +30,6 @@ const REPLACED = [
   [/^\.\/HistogramLogWriter$/, /hdr-histogram-js/, 'unused.cjs'],
   // Only gauges and counters are used.
   [/^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/, /prom-client/, 'unused.cjs'],
-  [/^avsc$/, /avro\.ts$/, 'avro.cjs'],
   // src/lib/wire/transport.ts handles TLS and name resolution.
   [/^node:(tls|dns)$/, /@nats-io[\\/]transport-node/, 'unused.cjs'],
 ]
@@ -54,6 +53,14 @@ export const slim = {
       const text = await readFile(path, 'utf8')
       const contents = text.replace(/^process\.stdout\.on\(.*?^\}\);$/ms, '')
       if (contents === text) throw new Error(`${path} no longer listens to errors of stdout`)
+      return {contents, loader: 'js'}
+    })
+    // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it busy for a minute.
+    build.onLoad({filter: /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/}, async ({path}) => {
+      const text = await readFile(path, 'utf8')
+      const check = 'if (oubt + ml > spl || spl + ll > buf.length) throw new RangeError("block too large");'
+      const contents = text.replace('for (var i = 0; i < ll; ++i) {', `${check} $&`)
+      if (contents === text) throw new Error(`${path} no longer copies literals in a loop`)
       return {contents, loader: 'js'}
     })
   },

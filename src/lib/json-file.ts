@@ -63,8 +63,15 @@ function locate(text: string): {at: number; isComplete: boolean} {
 export function jsonProblem(text: string): string {
   if (isTooDeep(text)) return `it is nested more than ${MAX_DEPTH} levels deep`
   const {at, isComplete} = locate(text)
-  const lines = text.slice(0, at).split('\n')
-  return `line ${lines.length}, column ${lines.at(-1)!.length + 1}: ${describeJsonError(text, at, isComplete)}`
+  // Splitting would take gigabytes for a body of line breaks.
+  let line = 1
+  let start = 0
+  for (let i = 0; i < at; i++) {
+    if (text[i] !== '\n') continue
+    line++
+    start = i + 1
+  }
+  return `line ${line}, column ${at - start + 1}: ${describeJsonError(text, at, isComplete)}`
 }
 
 /** Describes the error at an offset. @param isComplete whether a complete document precedes it */

@@ -18,6 +18,8 @@ export type Codec = {
   /** The type of that value, if a schema describes it. */
   type?: ValueType
   encode(value: unknown): Uint8Array
+  /** Converts the numbers of JSON for `encode`. By default they are doubles, and bigints above 2^53. */
+  parseNumber?(text: string): unknown
   /** Whether an empty body is a value, such as a message without fields. */
   mayBeEmpty?: boolean
 }

@@ -1,16 +1,14 @@
 import {isUtf8} from 'node:buffer'
 import {CliError, ExitCode} from '../errors.ts'
-import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
 import {counted, number} from '../output/human.ts'
 import type {Codec, Compression} from './codec.ts'
 import {type Kind, kindOf, parseDecode} from './kind.ts'
+import {MAX_BYTES} from './limits.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
+import {printJson} from './print-json.ts'
 import {Schemas} from './schemas.ts'
-
-/** The maximum payload of servers. */
-const MAX_BYTES = 64 * 1024 * 1024
 
 type Options = {
   /** The value of --decode; without it, only bodies with a schema are decoded. */
@@ -71,8 +69,8 @@ export class Decoder {
     try {
       const decoded = this.decode(message)
       if (!decoded) return
-      if (form === 'json') message.decoded = toJson(decoded.value)
-      else message.data = decoded.bytes ?? Buffer.from(toJson(decoded.value, form === 'text' ? 2 : undefined))
+      if (form === 'json') message.decoded = printJson(decoded.value)
+      else message.data = decoded.bytes ?? Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
     } catch (error) {
       this.failures++
       this.report('failure', `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`)
@@ -178,7 +176,7 @@ export class Decoder {
 
 /** Undefined if there is no value. */
 const toText = (value: unknown): Buffer | undefined =>
-  value === undefined ? undefined : Buffer.from(typeof value === 'string' ? value : toJson(value))
+  value === undefined ? undefined : Buffer.from(typeof value === 'string' ? value : printJson(value))
 
 function readAs<T>(format: string, read: () => T): T {
   try {

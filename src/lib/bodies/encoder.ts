@@ -3,9 +3,9 @@ import {ExitCode, UsageError} from '../errors.ts'
 import {parseDocument} from '../json-file.ts'
 import type {BodyEncoder} from '../message/composer.ts'
 import type {Codec, Compression} from './codec.ts'
+import {encodeJson} from './formats/json-input.ts'
 import {headersFor, type Kind, parseKind} from './kind.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
-import {exactNumbers} from './plain.ts'
 import {Schemas} from './schemas.ts'
 
 /** Converts bodies for `--encode`: the opposite of Decoder. */
@@ -46,11 +46,11 @@ export class Encoder implements BodyEncoder {
     const codec = this.codecFor(subject)
     if (!codec) throw new UsageError(`--schema has no ${format} schema for the subject ${subject}`)
     const text = decodeText(body, 'the body')
-    const value = parseDocument('the body', text, undefined, ExitCode.Usage)
+    parseDocument('the body', text, undefined, ExitCode.Usage)
     // Keep the text, so that numbers keep all their digits.
     if (format === 'json') return Buffer.from(text)
     try {
-      return codec.encode(exactNumbers(value))
+      return encodeJson(text, codec)
     } catch (error) {
       throw new UsageError(`the body cannot be written as ${codec.name}: ${(error as Error).message}`)
     }

@@ -1,46 +1,52 @@
-import {toInteger} from '../integers.ts'
-import {toJson} from '../json.ts'
+import {type Integer, toInteger} from '../integers.ts'
 import {nanoTime} from '../units.ts'
+import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
-/**
- * Converts a decoded value to one that JSON can represent without losing anything: bytes become base64, times RFC 3339,
- * and NaN and the infinities text. Keys become text. docs/output.md describes this.
- *
- * @throws Error if two keys of a map become the same
- */
-export function toPlain(value: unknown): unknown {
-  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
-  if (typeof value === 'bigint') return toInteger(value)
-  if (value === undefined) return null
-  if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(toPlain)
-  if (value instanceof Uint8Array)
-    return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')
-  if (value instanceof Date) return value.toISOString()
-  const entries = value instanceof Map ? [...value] : Object.entries(value)
-  const plain = entries.map(([key, member]): [string, unknown] => [toKey(key), toPlain(member)])
-  const result = Object.fromEntries(plain)
-  if (value instanceof Map && Object.keys(result).length < plain.length)
-    throw new Error('two keys of a map are the same as text')
-  return result
-}
+// The parts of decoded values, in the form that JSON can represent. docs/output.md describes them.
+
+export type PlainMap = {[key: string]: unknown}
+
+/** The note for a body with a key that replaces another. Without the key, so that a run reports it once. */
+export const REPEATED_KEY = 'has a key twice in one map, and is shown with the last value'
+
+/** NaN and the infinities become text. */
+export const toPlainNumber = (value: number): number | string => (Number.isFinite(value) ? value : String(value))
+
+/** Dates reach 100,000,000 days from 1970. */
+const MAX_TIME = 8_640_000_000_000_000_000_000n
+
+export const canFormatTime = (nanoseconds: bigint): boolean => nanoseconds <= MAX_TIME && nanoseconds >= -MAX_TIME
 
 /** Formats nanoseconds since the epoch as RFC 3339, without a fraction of zeros. */
 export const toTime = (nanoseconds: bigint): string => nanoTime(nanoseconds).replace(/\.?(000)+Z$/, 'Z')
 
-/**
- * Converts whole numbers above 2^53 to bigints, because formats write other numbers with the precision of a double (see
- * Integer).
- */
-export function exactNumbers(value: unknown): unknown {
-  if (typeof value === 'number') return isLarge(value) ? BigInt(String(value)) : value
-  if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(exactNumbers)
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, exactNumbers(member)]))
+const MAX_NUMBER_BYTES = Math.floor(MAX_DIGITS / Math.log10(256))
+
+/** Reads a whole number without a sign, with its highest byte first. @throws Error if it has too many digits */
+export function readUnsigned(bytes: Buffer): bigint {
+  if (bytes.length > MAX_NUMBER_BYTES) throw tooManyDigits()
+  return BigInt(`0x0${bytes.toString('hex')}`)
 }
 
-/** From 1e21 on, numbers are written with an exponent, which BigInt cannot read. */
-const isLarge = (value: number) => Number.isInteger(value) && !Number.isSafeInteger(value) && Math.abs(value) < 1e21
+/** Like toInteger, and faster for small numbers. */
+export function toPlainInteger(value: bigint): Integer {
+  const number = Number(value)
+  return Number.isSafeInteger(number) ? number : toInteger(value)
+}
 
-/** Keys of maps can be numbers and other values, but not in JSON. */
-export const toKey = (key: unknown): string => (typeof key === 'string' ? key : toJson(toPlain(key)))
+const LAST_INDEX = 2 ** 32 - 2
+
+/** Sets any key of a map, also those that JavaScript treats specially. */
+export function setKey(map: PlainMap, key: string, value: unknown): void {
+  if (key === '__proto__') {
+    Object.defineProperty(map, key, {value, enumerable: true, writable: true, configurable: true})
+    return
+  }
+
+  // For the key "1000", engines allocate an array of 12 KB, unless the object has had a much higher one.
+  if (key.length > 1 && key.length < 5 && key.charCodeAt(0) <= 0x39 && !(LAST_INDEX in map)) {
+    map[LAST_INDEX] = null
+    delete map[LAST_INDEX]
+  }
+  map[key] = value
+}

@@ -2,9 +2,9 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {cbor} from '../../../src/lib/bodies/formats/cbor.ts'
+import {encodeJson} from '../../../src/lib/bodies/formats/json-input.ts'
 import {json} from '../../../src/lib/bodies/formats/json.ts'
 import {msgpack} from '../../../src/lib/bodies/formats/msgpack.ts'
-import {exactNumbers} from '../../../src/lib/bodies/plain.ts'
 import {Schemas} from '../../../src/lib/bodies/schemas.ts'
 import {toJson} from '../../../src/lib/json.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -54,7 +54,7 @@ describe('formats', () => {
     const random = generator(1)
     for (let i = 0; i < 300; i++) {
       const value = random.value(4)
-      expect(toJson(codec.decode(Buffer.from(codec.encode(exactNumbers(value)))))).toBe(toJson(value))
+      expect(toJson(codec.decode(Buffer.from(encodeJson(toJson(value), codec))))).toBe(toJson(value))
     }
   })
 
@@ -71,9 +71,9 @@ describe('formats', () => {
       notes: {1: random.bytes(2).toString('base64')},
     })
     for (let i = 0; i < 200; i++) {
-      const value = exactNumbers(order(2))
+      const value = order(2)
       expect(toJson(avro.decode(Buffer.from(avro.encode(value))))).toBe(toJson(value))
-      const written = Buffer.from(protobuf.encode(value))
+      const written = Buffer.from(encodeJson(toJson(value), protobuf))
       expect(protobuf.encode(protobuf.decode(written))).toEqual(written)
     }
   })

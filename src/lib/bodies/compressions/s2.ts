@@ -44,6 +44,7 @@ function readStream(body: Buffer, limit: number): Buffer {
   for (let at = 0; at < body.length; ) {
     const type = body.readUInt8(at)
     const start = at + 4
+    if (start > body.length) throw new Error('it is truncated')
     at = start + body.readUIntLE(at + 1, 3)
     if (at > body.length) throw new Error('it is truncated')
     if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new Error('it is damaged')
@@ -59,7 +60,7 @@ function readStream(body: Buffer, limit: number): Buffer {
 }
 
 /** Reads a block: its size, and then literals and copies of earlier output. */
-function readBlock(block: Buffer, limit: number): Buffer {
+export function readBlock(block: Buffer, limit: number): Buffer {
   const input = new Input(block)
   const size = input.varint()
   if (size > limit) throw tooLarge()
@@ -126,18 +127,25 @@ class Input {
   }
 
   byte(): number {
+    if (this.isOver) throw new Error('it is truncated')
     return this.block.readUInt8(this.at++)
   }
 
   integer(bytes: number): number {
     this.at += bytes
+    if (this.at > this.block.length) throw new Error('it is truncated')
     return this.block.readUIntLE(this.at - bytes, bytes)
   }
 
   /** Seven bits in each byte, the lowest first. The highest bit says that another byte follows. */
   varint(): number {
-    const byte = this.byte()
-    return byte < 0x80 ? byte : byte - 0x80 + 0x80 * this.varint()
+    let value = 0
+    for (let factor = 1; factor < 2 ** 32; factor *= 0x80) {
+      const byte = this.byte()
+      value += (byte & 0x7f) * factor
+      if (byte < 0x80) return value
+    }
+    throw new Error('it is damaged')
   }
 
   bytes(length: number): Buffer {

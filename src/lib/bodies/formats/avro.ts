@@ -1,82 +1,42 @@
-import avro from 'avsc'
-import {CliError, ExitCode} from '../../errors.ts'
-import {readNamedFile} from '../../files.ts'
-import {type Integer, isInteger, MAX_INT64, toInteger} from '../../integers.ts'
-import {parseDocument} from '../../json-file.ts'
-import {quote} from '../../secrets.ts'
 import type {Codec} from '../codec.ts'
-import {toPlain} from '../plain.ts'
-import {logicalTypes} from './avro-logical.ts'
+import {isContainer, readContainer} from './avro/container.ts'
+import {loadSchema} from './avro/files.ts'
+import {createBodyReader} from './avro/framing.ts'
+import {describeType} from './avro/types.ts'
+import {toValueType} from './avro/value-type.ts'
+import {writeAvro} from './avro/writer.ts'
+import {Decimal} from './decimal.ts'
+import {isPlainNumber} from './json-numbers.ts'
 
-/** The library's own type refuses whole numbers above 2^53. */
-const long = avro.types.LongType.__with({
-  fromBuffer: (bytes: Buffer) => toInteger(bytes.readBigInt64LE()),
-  toBuffer(value: Integer) {
-    const bytes = Buffer.alloc(8)
-    bytes.writeBigInt64LE(BigInt(value))
-    return bytes
-  },
-  fromJSON: (value: Integer) => value,
-  toJSON: (value: Integer) => value,
-  isValid: (value: unknown) => isInteger(value) && value <= MAX_INT64 && value >= -(2n ** 63n),
-  compare: (a: Integer, b: Integer) => (a < b ? -1 : a > b ? 1 : 0),
-})
-
-/** The codec of a schema file (.avsc). @throws CliError for an unreadable or invalid schema */
-export function openAvro(path: string): Codec {
-  const type = typeOf(path)
+/**
+ * The codec of an Avro type. docs/avro.md describes its JSON.
+ *
+ * @param path a schema file, or a folder with .avsc files
+ * @param name of the type, which may lack the namespace; not needed for the type of a file
+ * @param otherFiles files and folders in which named types are searched, too; those of other formats are ignored
+ * @throws CliError for an unreadable file; UsageError for an invalid schema, or if there is no such type
+ */
+export function openAvro(path: string, name?: string, {otherFiles = []}: {otherFiles?: string[]} = {}): Codec {
+  const type = loadSchema(path, name, otherFiles)
   return {
-    name: `avro ${type.name ?? type.typeName}`,
+    name: `avro ${describeType(type)}`,
     mayBeEmpty: true,
-    decode: (body) => toPlain(type.fromBuffer(body)),
-    encode(value) {
-      const converted = fromPlain(type, value)
-      type.isValid(converted, {errorHook: refuse})
-      return type.toBuffer(converted)
-    },
+    type: toValueType(type),
+    decode: createBodyReader(type),
+    encode: (value) => writeAvro(type, value),
+    // Only the schema says whether a number is a decimal, which needs all its digits.
+    parseNumber: (text) => (isPlainNumber(text) ? Number(text) : Decimal.parse(text)),
   }
 }
 
-function refuse(path: string[], value: unknown, type: avro.Type): never {
-  const problem = value === undefined ? 'is missing' : 'is wrong'
-  const wanted = (type.name ?? type.typeName).replace(/^\w+:/, '')
-  throw new Error(`${path.join('.') || 'it'} ${problem}, its type is ${wanted}`)
-}
-
-function typeOf(path: string): avro.Type {
-  const schema = parseDocument(`--schema: ${quote(path)}`, readNamedFile(path), undefined, ExitCode.Usage)
-  try {
-    return avro.Type.forSchema(schema as avro.Schema, {registry: {long}, logicalTypes})
-  } catch (error) {
-    const problem = `--schema: ${quote(path)} is not an Avro schema: ${(error as Error).message}`
-    throw new CliError(problem, {exitCode: ExitCode.Usage})
-  }
-}
-
-/** Converts base64 to bytes where the schema has them: the opposite of `toPlain`. */
-function fromPlain(type: avro.Type, value: unknown): unknown {
-  const {types} = avro
-  if (type instanceof types.BytesType || type instanceof types.FixedType)
-    return typeof value === 'string' ? Buffer.from(value, 'base64') : value
-  if (type instanceof types.UnwrappedUnionType) {
-    const candidates = type.types.map((branch) => ({branch, converted: fromPlain(branch, value)}))
-    return candidates.find(({branch, converted}) => branch.isValid(converted))?.converted
-  }
-  if (typeof value !== 'object' || value === null) return value
-  if (type instanceof types.ArrayType)
-    return Array.isArray(value) ? value.map((item) => fromPlain(type.itemsType, item)) : value
-  const typeOfMember = memberTypes(type)
-  const members = Object.entries(value).map(([name, member]) => {
-    const inner = typeOfMember(name)
-    return [name, inner ? fromPlain(inner, member) : member]
-  })
-  return Object.fromEntries(members)
-}
-
-function memberTypes(type: avro.Type): (name: string) => avro.Type | undefined {
-  const {types} = avro
-  if (type instanceof types.MapType) return () => type.valuesType
-  if (type instanceof types.RecordType) return (name) => type.field(name)?.type
-  if (type instanceof types.WrappedUnionType) return (name) => type.types.find((branch) => branch.branchName === name)
-  return () => undefined
+/** Decodes container files, which have their schema in them. */
+export const schemalessAvro: Codec = {
+  name: 'avro',
+  decode(body, note) {
+    if (!isContainer(body)) throw new Error('it is no container file, so it needs a schema: add --schema order.avsc')
+    return readContainer(body, note)
+  },
+  encode() {
+    throw new Error('it needs a schema: add --schema order.avsc')
+  },
 }

@@ -1,32 +1,33 @@
-import {decode, decodeTimestampToTimeSpec, EXT_TIMESTAMP, ExtensionCodec, encode} from '@msgpack/msgpack'
+import {encode} from '@msgpack/msgpack'
 import {MAX_UINT64} from '../../integers.ts'
 import type {Codec} from '../codec.ts'
-import {toKey, toPlain, toTime} from '../plain.ts'
+import {MAX_DEPTH} from '../limits.ts'
+import {Decimal} from './decimal.ts'
+import {MsgpackReader} from './msgpack-reader.ts'
 
 const MIN_INT64 = -(2n ** 63n)
 
-const extensions = new ExtensionCodec()
-extensions.register({
-  type: EXT_TIMESTAMP,
-  encode: () => null,
-  decode(data) {
-    const {sec, nsec} = decodeTimestampToTimeSpec(data)
-    return toTime(BigInt(sec) * 1_000_000_000n + BigInt(nsec))
-  },
-})
-
 export const msgpack: Codec = {
   name: 'msgpack',
-  decode: (body) => toPlain(decode(body, {useBigInt64: true, extensionCodec: extensions, mapKeyConverter: toKey})),
-  encode(value) {
-    checkNumbers(value)
-    return encode(value, {useBigInt64: true})
-  },
+  decode: (body, note) => new MsgpackReader(body, note).readBody(),
+  // The library counts the innermost value as a level.
+  encode: (value) => encode(convertNumbers(value), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
 }
 
-/** The library would write only the last 64 bits. @throws Error for a number with more */
-function checkNumbers(value: unknown): void {
-  if (typeof value === 'object' && value !== null) Object.values(value).forEach(checkNumbers)
-  else if (typeof value === 'bigint' && (value > MAX_UINT64 || value < MIN_INT64))
-    throw new Error(`MessagePack has no whole number as large as ${value}`)
+/** The library writes whole numbers above 32 bits as floats unless they are bigints, and of those the last 64 bits. */
+function convertNumbers(value: unknown): unknown {
+  if (typeof value === 'number') return needs64Bits(value) ? BigInt(value) : value
+  if (typeof value === 'bigint') return value > MAX_UINT64 || value < MIN_INT64 ? toDouble(value) : value
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(convertNumbers)
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, convertNumbers(member)]))
+}
+
+const needs64Bits = (value: number) => Number.isSafeInteger(value) && (value >= 2 ** 32 || value < -(2 ** 31))
+
+/** A double such as 1e20 is printed as a whole number. @throws Error for other numbers */
+function toDouble(value: bigint): number {
+  const double = Number(value)
+  if (Decimal.from(value)?.digits === Decimal.from(double)?.digits) return double
+  throw new Error(`MessagePack has no whole number as large as ${value}`)
 }

@@ -1,0 +1,106 @@
+import type {Integer} from '../../../integers.ts'
+import {MAX_DIGITS} from '../../limits.ts'
+import {type PlainMap, readUnsigned} from '../../plain.ts'
+import {Decimal} from '../decimal.ts'
+import {isMap} from './definitions.ts'
+import {TIME_TYPES} from './times.ts'
+
+/** A value of the type that a logical type annotates. */
+export type Underlying = Integer | Buffer | string
+
+/** The meaning of a number, of bytes or of a text (https://avro.apache.org/docs/1.12.0/specification/#logical-types). */
+export type LogicalType = {
+  name: string
+  /** What it accepts, for errors. */
+  expects: string
+  /** Converts a value in the form of the logical type; undefined if it has another form, or does not fit. */
+  parse(value: unknown): Underlying | undefined
+  /** Absent if values are printed as their underlying type. Returns undefined for a value that has no text. */
+  format?(value: Underlying): string | undefined
+  /**
+   * Whether the type allows a value that was read. If this is absent, it allows all values of the underlying type, and
+   * they can be given in that form, too.
+   */
+  allows?(printed: string): boolean
+  /** Whether it is printed as text, and compared as a number. */
+  isDecimal?: boolean
+}
+
+/** Undefined for a logical type that is unknown or invalid, which the specification says to ignore. */
+export function readLogicalType(schema: PlainMap): LogicalType | undefined {
+  const {logicalType, type} = schema
+  const size = type === 'fixed' ? Number(schema.size) : undefined
+  if (logicalType === 'decimal' && (type === 'bytes' || type === 'fixed')) return createDecimal(schema, size)
+  if (logicalType === 'uuid' && type === 'string') return UUID_TEXT
+  if (logicalType === 'uuid' && size === 16) return UUID_BYTES
+  if (logicalType === 'duration' && size === 12) return DURATION
+  return TIME_TYPES.find(({name, kind}) => name === logicalType && kind === type)
+}
+
+const isCount = (value: unknown): value is number => Number.isInteger(value) && Number(value) >= 0
+
+function createDecimal({precision, scale = 0}: PlainMap, size: number | undefined): LogicalType | undefined {
+  if (!isCount(precision) || !isCount(scale) || precision === 0 || scale > Math.min(precision, MAX_DIGITS))
+    return undefined
+  if (size !== undefined && precision > Math.floor((8 * size - 1) * Math.log10(2))) return undefined
+
+  return {
+    name: 'decimal',
+    expects: `a number with at most ${precision - scale} digits before the point and ${scale} after it`,
+    isDecimal: true,
+    allows: (printed) => printed.length <= precision || printed.replace(/^[-0.]+|\./g, '').length <= precision,
+    parse(value) {
+      const decimal = typeof value === 'string' ? Decimal.parse(value) : Decimal.from(value)
+      const unscaled = decimal?.toUnscaled(scale, Math.min(precision, MAX_DIGITS))
+      return unscaled === undefined ? undefined : writeSigned(unscaled, size)
+    },
+    format(value) {
+      const bytes = value as Buffer
+      const unscaled = BigInt.asIntN(8 * bytes.length, readUnsigned(bytes))
+      const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0')
+      const whole = `${unscaled < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}`
+      return scale > 0 ? `${whole}.${digits.slice(-scale)}` : whole
+    },
+  }
+}
+
+/** In two's complement, by default with as few bytes as possible. */
+function writeSigned(value: bigint, size?: number): Buffer {
+  const length = size ?? Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
+  const hex = BigInt.asUintN(8 * length, value).toString(16)
+  return Buffer.from(hex.padStart(2 * length, '0'), 'hex')
+}
+
+const isUuid = (value: unknown): value is string =>
+  typeof value === 'string' && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value)
+
+const UUID_TEXT: LogicalType = {
+  name: 'uuid',
+  expects: 'a text such as "123e4567-e89b-12d3-a456-426614174000"',
+  allows: isUuid,
+  parse: (value) => (isUuid(value) ? value : undefined),
+}
+
+const UUID_BYTES: LogicalType = {
+  name: 'uuid',
+  expects: `${UUID_TEXT.expects}, or 16 bytes in base64`,
+  parse: (value) => (isUuid(value) ? Buffer.from(value.replaceAll('-', ''), 'hex') : undefined),
+}
+
+const DURATION_PARTS = ['months', 'days', 'milliseconds']
+
+const DURATION: LogicalType = {
+  name: 'duration',
+  expects: '{"months": 0, "days": 1, "milliseconds": 0}, or 12 bytes in base64',
+  parse(value) {
+    if (!isMap(value) || Object.keys(value).length !== DURATION_PARTS.length) return undefined
+
+    const bytes = Buffer.alloc(12)
+    for (const [i, name] of DURATION_PARTS.entries()) {
+      const part = value[name]
+      if (!isCount(part) || part >= 2 ** 32) return undefined
+      bytes.writeUInt32LE(part, 4 * i)
+    }
+    return bytes
+  },
+}

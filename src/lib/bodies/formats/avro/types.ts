@@ -1,0 +1,64 @@
+import type {LogicalType} from './logical.ts'
+
+// The types of a schema (https://avro.apache.org/docs/1.12.0/specification/), with all names resolved.
+
+export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
+
+export type PrimitiveType = {kind: (typeof PRIMITIVES)[number]; logical?: LogicalType}
+export type FixedType = {kind: 'fixed'; name: string; size: number; logical?: LogicalType}
+export type EnumType = {kind: 'enum'; name: string; symbols: string[]; logical?: undefined}
+export type RecordType = {kind: 'record'; name: string; fields: Field[]; logical?: undefined}
+export type ArrayType = {kind: 'array'; items: AvroType; logical?: undefined}
+export type MapType = {kind: 'map'; values: AvroType; logical?: undefined}
+
+export type UnionType = {
+  kind: 'union'
+  branches: AvroType[]
+  /** Whether all values but null are printed with the name of their branch: `{"shop.Paid": {…}}`. */
+  isWrapped: boolean
+  /** For each branch, whether some of its values could be taken for those of another. */
+  overlaps: boolean[]
+  logical?: undefined
+}
+
+/** `default` is in the JSON format of the specification. */
+export type Field = {name: string; type: AvroType; default?: unknown}
+
+export type NamedType = FixedType | EnumType | RecordType
+export type AvroType = PrimitiveType | NamedType | ArrayType | MapType | UnionType
+
+/** The name of a type as a branch of a union. */
+export const nameBranch = (type: AvroType): string => ('name' in type ? type.name : type.kind)
+
+export const dropNamespace = (name: string): string => name.slice(name.lastIndexOf('.') + 1)
+
+/** For errors: `long`, `shop.Order`, `null or timestamp-millis`. */
+export function describeType(type: AvroType): string {
+  if (type.kind === 'union') return type.branches.map(describeType).join(' or ')
+  return type.logical?.name ?? nameBranch(type)
+}
+
+/** A value that does not fit its type. No Error, because branches of unions are tried, and stack traces are slow. */
+export class Mismatch {
+  /** The end of a sentence about the value. */
+  readonly problem: string
+  readonly path: readonly string[]
+
+  constructor(problem: string, path: readonly string[] = []) {
+    this.problem = problem
+    this.path = path
+  }
+
+  static wrong(type: AvroType, reason?: string): Mismatch {
+    return new Mismatch(`is wrong, its type is ${describeType(type)}${reason ? `: ${reason}` : ''}`)
+  }
+
+  static missing(type: AvroType): Mismatch {
+    return new Mismatch(`is missing, its type is ${describeType(type)}`)
+  }
+
+  /** The same problem, as seen from the record, array or map that has the value. */
+  inside(key: string): Mismatch {
+    return new Mismatch(this.problem, [key, ...this.path])
+  }
+}
