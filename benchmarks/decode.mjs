@@ -26,7 +26,11 @@ const ORDER = {
   weight: 0.3,
   items: [1, 2, 3].map((count) => ({sku: `sku-${count}`, count, price: 19.99})),
 }
-const record = (name, fields) => ({type: 'record', name, fields: Object.entries(fields).map(([name, type]) => ({name, type}))})
+const record = (name, fields) => ({
+  type: 'record',
+  name,
+  fields: Object.entries(fields).map(([name, type]) => ({name, type})),
+})
 const SCHEMA = record('Order', {
   note: ['null', 'string'],
   id: 'long',
@@ -44,7 +48,10 @@ const BODIES = {
   avro: avsc.Type.forSchema(SCHEMA).toBuffer(ORDER),
   'json,gzip': gzipSync(JSON.stringify(ORDER)),
   // Written by the zstd program from a file: with its size and a checksum.
-  'json,zstd': Buffer.from('KLUv/STVPQQAIogcIaCnOXNVVYEmP/bubLvJfH0R+9r6XyssbGpLsr0xyP4XIo9BqV19WkNa4rd7DOOqzMVdnwL8uWjuFPhNbPmuCkF8qUi8blzVJoRWsssWS3x5uJ5pCB0PAiC+wflMx0U2013ZSgRqEx/xrhBOhd9yUe4EBwCgC9gOMAY2YSleXtmNsYoZ89UfBA==', 'base64'),
+  'json,zstd': Buffer.from(
+    'KLUv/STVPQQAIogcIaCnOXNVVYEmP/bubLvJfH0R+9r6XyssbGpLsr0xyP4XIo9BqV19WkNa4rd7DOOqzMVdnwL8uWjuFPhNbPmuCkF8qUi8blzVJoRWsssWS3x5uJ5pCB0PAiC+wflMx0U2013ZSgRqEx/xrhBOhd9yUe4EBwCgC9gOMAY2YSleXtmNsYoZ89UfBA==',
+    'base64',
+  ),
 }
 
 const {nc, api, close} = await startServer()
@@ -53,7 +60,9 @@ async function store(count, data, options) {
   await api('STREAM.DELETE.S')
   await api('STREAM.CREATE.S', {name: 'S', subjects: ['s'], storage: 'memory'})
   for (let left = count; left > 0; left -= 1000) {
-    const requests = Array.from({length: Math.min(1000, left)}, () => nc.request('s', data, {timeout: 60_000, ...options}))
+    const requests = Array.from({length: Math.min(1000, left)}, () =>
+      nc.request('s', data, {timeout: 60_000, ...options}),
+    )
     await Promise.all(requests)
   }
 }
@@ -84,7 +93,7 @@ async function measureSpeed() {
 
 async function measureLimits() {
   console.log('\nOne body, printed with indentation')
-  const refused = Object.entries(REFUSED).map(([name, [, create]]) => [`${name} (refused)`, create])
+  const refused = Object.entries(REFUSED).map(([name, {create}]) => [`${name} (refused)`, create])
   for (const [name, create] of [...Object.entries(DECODED), ...refused]) {
     const {type, encoding, data} = create()
     const header = headers()
@@ -92,7 +101,11 @@ async function measureLimits() {
     if (encoding) header.set('Content-Encoding', encoding)
     await store(1, data, {headers: header})
 
-    const {seconds, memory} = await measure(BIN, ['--decode', 'auto', ...(type?.endsWith('avro') ? ['--schema', 'order.avsc'] : [])])
+    const {seconds, memory} = await measure(BIN, [
+      '--decode',
+      'auto',
+      ...(type?.endsWith('avro') ? ['--schema', 'order.avsc'] : []),
+    ])
     console.log(`  ${name.padEnd(40)} ${seconds.toFixed(1).padStart(5)} s ${human(memory).padStart(6)} MB`)
   }
 }

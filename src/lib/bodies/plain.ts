@@ -12,13 +12,19 @@ export const REPEATED_KEY = 'has a key twice in one map, and is shown with the l
 /** NaN and the infinities become text. */
 export const toPlainNumber = (value: number): number | string => (Number.isFinite(value) ? value : String(value))
 
+const MILLISECOND = 1_000_000n
+
 /** Dates reach 100,000,000 days from 1970. */
 const MAX_TIME = 8_640_000_000_000_000_000_000n
 
 export const canFormatTime = (nanoseconds: bigint): boolean => nanoseconds <= MAX_TIME && nanoseconds >= -MAX_TIME
 
 /** Formats nanoseconds since the epoch as RFC 3339, without a fraction of zeros. */
-export const toTime = (nanoseconds: bigint): string => nanoTime(nanoseconds).replace(/\.?(000)+Z$/, 'Z')
+export function toTime(nanoseconds: bigint): string {
+  if (nanoseconds % MILLISECOND !== 0n) return nanoTime(nanoseconds).replace(/000Z$/, 'Z')
+  const text = new Date(Number(nanoseconds / MILLISECOND)).toISOString()
+  return text.endsWith('.000Z') ? `${text.slice(0, -'.000Z'.length)}Z` : text
+}
 
 const MAX_NUMBER_BYTES = Math.floor(MAX_DIGITS / Math.log10(256))
 

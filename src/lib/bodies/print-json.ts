@@ -1,4 +1,3 @@
-import {toJson} from '../json.ts'
 import {bytes} from '../output/human.ts'
 import {MAX_PRINTED} from './limits.ts'
 import type {PlainMap} from './plain.ts'
@@ -12,9 +11,32 @@ const ESCAPE_LENGTH = 6
  * @throws Error if it is too large even then
  */
 export function printJson(value: unknown, indent?: number): string {
-  const {characters, lines, levels} = checkPrintedSize(value)
+  const {characters, lines, levels, hasBigInt} = checkPrintedSize(value)
   const canIndent = indent !== undefined && characters + lines + levels * indent <= MAX_PRINTED
-  return toJson(value, canIndent ? indent : undefined)
+  const step = canIndent ? ' '.repeat(indent) : ''
+  return hasBigInt ? stringify(value, step, step ? '\n' : '') : JSON.stringify(value, undefined, step)
+}
+
+/**
+ * Like JSON.stringify, with bigints. toJson would print a map with the key `isLosslessNumber` as `[object Object]`.
+ *
+ * @param outer the line break and indentation of the value
+ */
+function stringify(value: unknown, step: string, outer: string): string {
+  if (typeof value === 'bigint') return String(value)
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
+
+  const inner = outer + step
+  const isArray = Array.isArray(value)
+  const colon = step ? ': ' : ':'
+  let text = ''
+  for (const [key, member] of isArray ? value.entries() : Object.entries(value)) {
+    if (member === undefined && !isArray) continue
+    const label = isArray ? '' : JSON.stringify(key) + colon
+    text += (text ? ',' : '') + inner + label + stringify(member, step, inner)
+  }
+  if (text) text += outer
+  return isArray ? `[${text}]` : `{${text}}`
 }
 
 /** @throws Error if the JSON of a value would be too large. Numbers are left out, because they have other limits. */
@@ -35,6 +57,7 @@ class Size {
   lines = 0
   /** The sum of the levels of all lines. */
   levels = 0
+  hasBigInt = false
   private readonly measure: (text: string) => number
 
   constructor(value: unknown, measure: (text: string) => number) {
@@ -45,6 +68,7 @@ class Size {
   private add(value: unknown, level: number): void {
     this.lines++
     this.levels += level
+    if (typeof value === 'bigint') this.hasBigInt = true
     if (typeof value === 'string') this.characters += this.measure(value)
     if (typeof value !== 'object' || value === null) return
 

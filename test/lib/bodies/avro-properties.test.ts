@@ -32,7 +32,18 @@ function isAmong(given: unknown, forms: unknown[]): boolean {
 
 const OTHER_VALUES = [
   ...HARD_NUMBERS,
-  ...['null', 'true', '[]', '[1]', '{}', '{"other":1}', '{"string":"a"}', '{"long":7}', '{"int":"7"}', '{"f0":1,"f9":2}'],
+  ...[
+    'null',
+    'true',
+    '[]',
+    '[1]',
+    '{}',
+    '{"other":1}',
+    '{"string":"a"}',
+    '{"long":7}',
+    '{"int":"7"}',
+    '{"f0":1,"f9":2}',
+  ],
   ...['"two words!"', '"A"', '"a"', '"AAE=="', '"AAAA"', '"1.005"', '"NaN"', '"2026-02-30"', '"\\ud800"'],
   '"2026-01-01T00:00:00.000001Z"',
 ]
@@ -45,7 +56,10 @@ test('what is encoded is what was given, or an error', () => {
   for (let i = 0; i < 250; i++) {
     const {schema, write} = createType(3)
     const codec = openAvroSchema(folder, schema)
-    const withoutLogicalTypes = openAvroSchema(folder, JSON.parse(JSON.stringify(schema).replaceAll('logicalType', 'x')))
+    const withoutLogicalTypes = openAvroSchema(
+      folder,
+      JSON.parse(JSON.stringify(schema).replaceAll('logicalType', 'x')),
+    )
 
     for (let j = 0; j < 20; j++) {
       const replace = (token: string) =>

@@ -12,6 +12,12 @@ describe('gzip', () => {
     expect(gzip.decompress(Buffer.from(gzip.compress(Buffer.from('abc'))), 3).toString()).toBe('abc')
     expect(() => gzip.decompress(gzipSync(Buffer.alloc(MIB)), MIB - 1)).toThrow('too large')
   })
+
+  test('reads all members and padding, and refuses other data after them', () => {
+    const read = (...rest: Buffer[]) => gzip.decompress(Buffer.concat([gzipSync('ab'), ...rest]), MIB).toString()
+    expect(read(gzipSync('cd'), Buffer.alloc(3))).toBe('abcd')
+    expect(() => read(Buffer.alloc(1), gzipSync('cd'))).toThrow('data after its end')
+  })
 })
 
 describe('zstd', () => {
@@ -26,12 +32,36 @@ describe('zstd', () => {
     expect(zstd.decompress(blocks, 64 * MIB).toString()).toBe('order 17 '.repeat(40_000))
   })
 
-  test('refuses more than the limit, damaged bodies and huge windows', () => {
-    expect(() => zstd.decompress(whole, 26)).toThrow()
-    expect(() => zstd.decompress(whole.subarray(0, -1), MIB)).toThrow()
-    const huge = Buffer.from(stream)
-    huge[5] = 0xa0
-    expect(() => zstd.decompress(huge, 64 * MIB)).toThrow()
+  test('refuses more than the limit, in all frames together', () => {
+    expect(zstd.decompress(whole, 27)).toHaveLength(27)
+    expect(() => zstd.decompress(whole, 26)).toThrow('too large')
+    expect(() => zstd.decompress(stream, 100)).toThrow('too large')
+    expect(() => zstd.decompress(Buffer.concat([whole, whole]), 53)).toThrow('too large')
+  })
+
+  test('reads all frames, and skips those without content', () => {
+    const skippable = Buffer.from('532a4d18020000000102', 'hex')
+    const text = String(zstd.decompress(Buffer.concat([skippable, whole, skippable, stream, whole]), MIB))
+    expect(text).toBe([whole, stream, whole].map((frame) => zstd.decompress(frame, MIB)).join(''))
+  })
+
+  test('refuses truncated bodies, other data after a frame, and a wrong size', () => {
+    for (const frame of [whole, stream, blocks]) {
+      for (let end = 1; end < frame.length; end++) {
+        expect(() => zstd.decompress(Buffer.concat([whole, frame.subarray(0, end)]), MIB)).toThrow('truncated')
+      }
+    }
+    expect(() => zstd.decompress(Buffer.concat([whole, Buffer.from('more')]), MIB)).toThrow(
+      'no frame begins at byte 36',
+    )
+    for (const size of [26, 28]) expect(() => zstd.decompress(Buffer.from(whole).fill(size, 5, 6), MIB)).toThrow()
+  })
+
+  test('verifies checksums', () => {
+    const checked = Buffer.from('KLUv/QRYjQAAUDAxMjM0NTY3ODkBAFK0IAETlaYg', 'base64')
+    expect(String(zstd.decompress(checked, MIB))).toBe('0123456789'.repeat(8).slice(0, 79))
+    checked[checked.indexOf('5')] = 0
+    expect(() => zstd.decompress(checked, MIB)).toThrow('checksum')
   })
 })
 

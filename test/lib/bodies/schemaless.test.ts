@@ -4,7 +4,9 @@ import {describe, expect, test} from 'vitest'
 import {cbor} from '../../../src/lib/bodies/formats/cbor.ts'
 import {json} from '../../../src/lib/bodies/formats/json.ts'
 import {msgpack} from '../../../src/lib/bodies/formats/msgpack.ts'
+import {MAX_DEPTH} from '../../../src/lib/bodies/limits.ts'
 import {REPEATED_KEY} from '../../../src/lib/bodies/plain.ts'
+import {printJson} from '../../../src/lib/bodies/print-json.ts'
 import {toJson} from '../../../src/lib/json.ts'
 import {decode, encode, HARD_NUMBERS, parseExactly} from '../../support/codecs.ts'
 import {generator} from '../../support/random.ts'
@@ -13,7 +15,7 @@ type Random = ReturnType<typeof generator>
 
 const KEYS = ['a', 'b', '', '1', '1000', 'é', '__proto__', 'constructor', 'toJSON', 'isLosslessNumber', 'type', 'tag']
 
-/** JSON with hard numbers and keys. `isLossy` says that it has a repeated key, or text that is not Unicode. */
+/** JSON with hard numbers and keys. `isLossy` says that it has a repeated key. */
 function createJson(random: Random, depth: number, found: {isLossy: boolean}): string {
   const {below} = random
   const createInner = () => createJson(random, depth - 1, found)
@@ -141,6 +143,25 @@ test.each([
 test('a time of MessagePack that no date has is shown as an extension', () => {
   expect(decode(msgpack, 'c70cff 00000000 7fffffffffffffff')).toBe('{"type":-1,"data":"AAAAAH//////////"}')
 })
+
+test('values with bigints are printed like others', () => {
+  const random = generator(24)
+  for (let i = 0; i < 200; i++) {
+    const value = [random.value(3), 2n ** 64n + 1n]
+    for (const indent of [undefined, 2]) expect(printJson(value, indent)).toBe(toJson(value, indent))
+  }
+  expect(printJson({isLosslessNumber: true, n: 1n})).toBe('{"isLosslessNumber":true,"n":1}')
+})
+
+test.each([msgpack, cbor, json])(
+  '$name: the deepest value can be encoded again, and no deeper one is read',
+  (codec) => {
+    const deepest = `${'['.repeat(MAX_DEPTH)}1${']'.repeat(MAX_DEPTH)}`
+    const body = encode(codec, deepest)
+    expect(decode(codec, body)).toBe(deepest)
+    expect(() => decode(codec, Buffer.concat([body.subarray(0, 1), body]))).toThrow('levels deep')
+  },
+)
 
 test('JSON keeps whole numbers, and reports others that a double rounds', () => {
   const notes: string[] = []

@@ -13,6 +13,8 @@ export const gzip = {
 function decompress(body: Buffer, limit: number): Buffer {
   const {buffer, engine} = gunzipSync(body, {maxOutputLength: limit, info: true}) as unknown as Result
   // Node takes a zero for the start of padding, and ignores all that follows.
-  if (body.subarray(engine.bytesWritten).some((byte) => byte !== 0)) throw new Error('it has data after its end')
+  for (let at = engine.bytesWritten; at < body.length; at++) {
+    if (body[at] !== 0) throw new Error('it has data after its end')
+  }
   return buffer
 }

@@ -1,6 +1,6 @@
 import {decompress} from 'fzstd'
 import {tooLarge} from './limit.ts'
-import {xxhash64} from './xxhash.ts'
+import {computeChecksum} from './xxhash.ts'
 import {CHECKSUM_BYTES, type Frame, MAX_BLOCK_BYTES} from './zstd-frames.ts'
 
 /*
@@ -10,30 +10,44 @@ import {CHECKSUM_BYTES, type Frame, MAX_BLOCK_BYTES} from './zstd-frames.ts'
 const MARK = Buffer.from(Array.from({length: 16}, () => Math.floor(Math.random() * 256)))
 const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
 
+/** The output of small frames, for which allocating takes longer than decompressing. It never keeps a mark. */
+const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
+
 /** Decompresses a frame on Node 20, which has no zstd. @throws Error for damaged data, or more than `limit` bytes */
 export function decompressWithLibrary(frame: Frame, limit: number): Buffer {
   const {bytes, size, maxSize, hasChecksum} = frame
-  const isLimited = size === undefined && maxSize > limit
   // The library uses the space of a whole block for its literals.
-  const output = Buffer.alloc((size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length)
+  const length = (size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length
+  const output = length <= shared.length ? shared.subarray(0, length) : Buffer.alloc(length)
+
+  let content: Buffer
   try {
-    decompress(appendMark(frame), output)
+    content = decompressInto(output, frame)
   } catch (error) {
-    throw isLimited && error instanceof RangeError ? tooLarge() : damaged()
+    shared.fill(0)
+    const isLimited = size === undefined && maxSize > limit
+    throw isLimited && error instanceof RangeError ? tooLarge() : new Error('it is damaged')
   }
 
-  const end = output.indexOf(MARK, size)
-  if (end < 0) throw damaged()
-  const content = output.subarray(0, end)
-  if (
-    hasChecksum &&
-    Number(BigInt.asUintN(32, xxhash64(content))) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)
-  ) {
+  if (hasChecksum && computeChecksum(content) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)) {
     throw new Error('its checksum is wrong')
   }
-  // A copy, so that the rest of the buffer is freed.
-  return size === undefined ? Buffer.from(content) : content
+  return content
 }
+
+function decompressInto(output: Buffer, frame: Frame): Buffer {
+  // The library compares the array with a number, which would convert all its bytes to text.
+  const target = Object.assign(toPlainArray(output), {valueOf: () => 0})
+  decompress(toPlainArray(appendMark(frame)), target)
+  const end = output.indexOf(MARK, frame.size)
+  if (end < 0) throw new Error('the frame has another size than it declares')
+
+  output.fill(0, end, end + MARK.length)
+  return Buffer.from(output.subarray(0, end))
+}
+
+/** The library is faster with these than with Buffers. */
+const toPlainArray = ({buffer, byteOffset, length}: Buffer) => new Uint8Array(buffer, byteOffset, length)
 
 function appendMark({bytes, lastBlock, hasChecksum}: Frame): Buffer {
   const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)
@@ -41,5 +55,3 @@ function appendMark({bytes, lastBlock, hasChecksum}: Frame): Buffer {
   marked.writeUInt8(marked.readUInt8(lastBlock) & ~1, lastBlock)
   return marked
 }
-
-const damaged = () => new Error('it is damaged')

@@ -2,7 +2,7 @@ import {cut} from '../../secrets.ts'
 import {Decimal} from './decimal.ts'
 
 /** A double keeps every number of 15 digits. */
-export const SAFE_LENGTH = 15
+const SAFE_LENGTH = 15
 
 /** From 1e21 on, whole numbers are printed with an exponent. */
 const WHOLE_DIGITS = 21
@@ -10,8 +10,14 @@ const WHOLE_DIGITS = 21
 const SHOWN = 40
 
 /** Whether the text of a number is known to mean the same as the double, without a closer look. */
-export function isPlainNumber(text: string): boolean {
-  return (text.length <= SAFE_LENGTH && !/e/i.test(text)) || String(Number(text)) === text
+export function isPlainNumber(json: string, start = 0, end = json.length): boolean {
+  let isShort = end - start <= SAFE_LENGTH
+  // Only the e of an exponent comes after the digits.
+  for (let at = start; isShort && at < end; at++) isShort = json.charCodeAt(at) <= 0x39
+  if (isShort) return true
+
+  const text = json.slice(start, end)
+  return String(Number(text)) === text
 }
 
 /** The value of a whole number that is written with digits only, or that is printed so; otherwise undefined. */

@@ -50,8 +50,7 @@ function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
       keys++
     } else if (code >= 0x30 && code <= 0x39) {
       const end = findEndOfNumber(text, at)
-      // The shortest number that a double may lack is 1e309.
-      if (end - at >= 5) hasPlainNumbers &&= isPlainNumber(text.slice(at, end))
+      hasPlainNumbers &&= isPlainNumber(text, at, end)
       at = end - 1
       tokens++
     } else if (code === 0x7b || code === 0x5b) {
