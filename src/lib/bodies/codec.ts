@@ -20,6 +20,8 @@ export type Codec = {
   /** The codec of another type of the same schema, or undefined if the schema has no such type. */
   withType?(name: string): Codec | undefined
   encode(value: unknown): Uint8Array
+  /** Converts the numbers of JSON for `encode`. By default they are doubles, and bigints above 2^53. */
+  parseNumber?(text: string): unknown
   /** Whether an empty body is a value, such as a message without fields. */
   mayBeEmpty?: boolean
 }

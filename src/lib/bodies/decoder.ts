@@ -1,7 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {CliError, ExitCode} from '../errors.ts'
 import {ANY, union, type ValueType} from '../expression/types.ts'
-import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import type {MessageForm} from '../message/record.ts'
 import {counted, number} from '../output/human.ts'
@@ -9,11 +8,10 @@ import type {DecodeOptions} from './choose.ts'
 import type {Codec, Compression} from './codec.ts'
 import {renderHexDump} from './hex.ts'
 import {type CompressionName, type Decoding, detectCompression, type FormatName, kindOf, parseDecode} from './kind.ts'
+import {MAX_BYTES} from './limits.ts'
 import {loadCodecs, loadCompressions, loadSchemaless} from './load.ts'
+import {printJson} from './print-json.ts'
 import {Schemas} from './schemas.ts'
-
-/** The maximum payload of servers. */
-const MAX_BYTES = 64 * 1024 * 1024
 
 type Options = DecodeOptions & {
   /** Decode nothing, but point to --decode if a body is not text. */
@@ -104,8 +102,8 @@ export class Decoder {
         return
       }
       message.inspect = decoded.inspect
-      if (form === 'json') message.decoded = toJson(decoded.value)
-      else message.data = decoded.bytes ?? Buffer.from(toJson(decoded.value, form === 'text' ? 2 : undefined))
+      if (form === 'json') message.decoded = printJson(decoded.value)
+      else message.data = decoded.bytes ?? Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
     } catch (error) {
       this.failures++
       this.report('failure', `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`)
@@ -282,7 +280,7 @@ const toTextOrBase64 = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ?
 
 /** Undefined if there is no value. */
 const toText = (value: unknown): Buffer | undefined =>
-  value === undefined ? undefined : Buffer.from(typeof value === 'string' ? value : toJson(value))
+  value === undefined ? undefined : Buffer.from(typeof value === 'string' ? value : printJson(value))
 
 function readAs<T>(format: string, read: () => T): T {
   try {

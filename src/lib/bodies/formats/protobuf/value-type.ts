@@ -36,7 +36,11 @@ function describeMessage(type: MessageType): ValueType {
       return {kind: 'any'}
     case 'any':
       return {kind: 'map', value: {kind: 'any'}}
-    default:
+    case 'timestamp':
+      return {kind: 'text', format: 'time'}
+    case 'duration':
+      return {kind: 'text', format: 'duration'}
+    case 'fieldMask':
       return {kind: 'text'}
   }
 }
