@@ -116,9 +116,10 @@ async function openCodec(flag: Located, all: Located[], {importPaths = [], print
     return openProtobuf(file, type, {importPaths, printsDefaults, mayChooseLater})
   }
 
-  const {openAvro} = await import('./formats/avro.ts')
+  const {openAvro, openAvroTypes} = await import('./formats/avro.ts')
   const others = all.filter((other) => other !== flag && other.format === 'avro').map((other) => other.file)
-  return openAvro(file, type, {otherFiles: [...others, ...importPaths], mayChooseLater})
+  const otherFiles = [...others, ...importPaths]
+  return mayChooseLater ? openAvroTypes(file, {otherFiles}) : openAvro(file, type, {otherFiles})
 }
 
 const EXAMPLES = {protobuf: 'order.proto:shop.Order', avro: 'order.avsc'}

@@ -59,8 +59,8 @@ describe('formats', () => {
   })
 
   test('protobuf and avro: random values stay the same', async () => {
-    const protobuf = (await Schemas.open([`${file('order.proto', PROTO)}:Order`])).find('a')!
-    const avro = (await Schemas.open([file('order.avsc', JSON.stringify(AVRO))])).find('a')!
+    const protobuf = (await Schemas.open({schema: [`${file('order.proto', PROTO)}:Order`]})).find({subject: 'a'})!
+    const avro = (await Schemas.open({schema: [file('order.avsc', JSON.stringify(AVRO))]})).find({subject: 'a'})!
     const random = generator(2)
     const order = (depth: number): Record<string, unknown> => ({
       id: random.integer(),
@@ -107,7 +107,7 @@ describe('formats', () => {
       {name: 'maybe', type: ['null', {type: 'fixed', name: 'F', size: 4, logicalType: 'decimal', precision: 9}]},
     ]
     const schema = file('times.avsc', JSON.stringify({type: 'record', name: 'Times', fields}))
-    const avro = (await Schemas.open([schema])).find('a')!
+    const avro = (await Schemas.open({schema: [schema]})).find({subject: 'a'})!
     const random = generator(5)
     for (let i = 0; i < 300; i++) {
       const time = new Date((random.below(2e9) - 1e9) * 1001).toISOString().replace('.000Z', 'Z')
@@ -133,11 +133,11 @@ describe('formats', () => {
 describe('schemas', () => {
   test('belong to subjects', async () => {
     const path = file('one.proto', 'syntax = "proto3"; message One { int32 a = 1; message Inner {} }')
-    const schemas = await Schemas.open([`orders.>=${path}`, `x.*=${file('x.avsc', '"string"')}`])
-    expect(schemas.find('orders.new')?.decode(Buffer.from([8, 1]))).toEqual({a: 1})
-    expect(schemas.find('orders.new', 'avro')).toBeUndefined()
-    expect(schemas.find('x.y')?.decode(Buffer.from('\x02a'))).toBe('a')
-    expect(schemas.find('other')).toBeUndefined()
+    const schemas = await Schemas.open({schema: [`orders.>=${path}`, `x.*=${file('x.avsc', '"string"')}`]})
+    expect(schemas.find({subject: 'orders.new'})?.decode(Buffer.from([8, 1]))).toEqual({a: 1})
+    expect(schemas.find({subject: 'orders.new'}, 'avro')).toBeUndefined()
+    expect(schemas.find({subject: 'x.y'})?.decode(Buffer.from('\x02a'))).toBe('a')
+    expect(schemas.find({subject: 'other'})).toBeUndefined()
   })
 
   test('find imports in the folders above, and all files of a folder', async () => {
@@ -149,10 +149,10 @@ describe('schemas', () => {
     )
     file('all/shop/b.proto', '\ufeffsyntax="proto3";\r\npackage shop;\r\nmessage B { int32 c = 1; }\r\n')
     for (const path of ['all/shop/a.proto', 'all/shop/a.proto:A', 'all:shop.A', 'all:A']) {
-      const codec = (await Schemas.open([join(folder, path)])).find('a')!
+      const codec = (await Schemas.open({schema: [join(folder, path)]})).find({subject: 'a'})!
       expect(codec.decode(Buffer.from([10, 2, 8, 7]))).toEqual({b: {c: 7}})
     }
-    await expect(Schemas.open([join(folder, 'all')])).rejects.toThrow('needs the name of a message')
+    await expect(Schemas.open({schema: [join(folder, 'all')]})).rejects.toThrow('needs the name of a message')
   })
 
   test('a descriptor set of protoc works too', async () => {
@@ -161,7 +161,7 @@ describe('schemas', () => {
     const {root} = protobuf.parse('syntax="proto3"; package shop; message A { int64 b = 1; }')
     const set = (root as unknown as {toDescriptor(edition: string): object}).toDescriptor('proto3')
     writeFileSync(join(folder, 'shop.binpb'), descriptor.FileDescriptorSet.encode(set).finish())
-    const codec = (await Schemas.open([`${join(folder, 'shop.binpb')}:shop.A`])).find('a')!
+    const codec = (await Schemas.open({schema: [`${join(folder, 'shop.binpb')}:shop.A`]})).find({subject: 'a'})!
     expect(codec.decode(Buffer.from([8, 7]))).toEqual({b: '7'})
   })
 })

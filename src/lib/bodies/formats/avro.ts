@@ -1,6 +1,6 @@
 import type {Codec} from '../codec.ts'
 import {isContainer, readContainer} from './avro/container.ts'
-import {loadSchema} from './avro/files.ts'
+import {listTypeNames, loadSchema} from './avro/files.ts'
 import {createBodyReader} from './avro/framing.ts'
 import {describeType} from './avro/types.ts'
 import {toValueType} from './avro/value-type.ts'
@@ -27,6 +27,20 @@ export function openAvro(path: string, name?: string, {otherFiles = []}: {otherF
     // Only the schema says whether a number is a decimal, which needs all its digits.
     parseNumber: (text) => (isPlainNumber(text) ? Number(text) : Decimal.parse(text)),
   }
+}
+
+/** For `FILE:{header}`: `withType` returns the codecs of the named types. @throws CliError for an unreadable file */
+export function openAvroTypes(path: string, options: {otherFiles: string[]}): Codec {
+  const names = listTypeNames(path)
+  const opened = new Map<string, Codec>()
+
+  function withType(name: string): Codec | undefined {
+    if (!names.some((known) => known === name || known.endsWith(`.${name}`))) return undefined
+    const codec = opened.get(name) ?? openAvro(path, name, options)
+    opened.set(name, codec)
+    return codec
+  }
+  return {...schemalessAvro, withType}
 }
 
 /** Decodes container files, which have their schema in them. */

@@ -27,6 +27,9 @@ export function loadSchema(path: string, name: string | undefined, otherFiles: s
   }
 }
 
+/** The full names of the types in a file or folder. @throws CliError if it is unreadable, or has none */
+export const listTypeNames = (path: string): string[] => listNames(new SchemaFiles([path]).list(path))
+
 /** The files in which named types are searched. Each is read when it is first needed. */
 class SchemaFiles {
   /** Why a file was skipped. It matters only if a type is not found. */
@@ -47,12 +50,17 @@ class SchemaFiles {
     return document
   }
 
-  /** Finds the type of `--schema PATH:NAME`; without a name, the only one of a folder. */
-  select(path: string, name: string | undefined): Definition {
+  /** The named types of a file or folder. @throws UsageError if there are none */
+  list(path: string): Definition[] {
     const documents = isFolder(path) ? this.readFolder(path, true) : [this.read(path)]
     const all = documents.flatMap((document) => [...document.definitions.values()])
     if (all.length === 0) throw new UsageError(`--schema: ${quote(path)} has no named Avro type`, this.problem)
+    return all
+  }
 
+  /** Finds the type of `--schema PATH:NAME`; without a name, the only one of a folder. */
+  select(path: string, name: string | undefined): Definition {
+    const all = this.list(path)
     const exact = all.filter((one) => one.name === name)
     const isWanted = (one: Definition) => (name === undefined ? one.isTopLevel : one.name.endsWith(`.${name}`))
     const found = exact.length > 0 ? exact : all.filter(isWanted)

@@ -11,7 +11,9 @@ export function toValueType(type: AvroType, known = new Map<AvroType, ValueType>
 type Convert = (type: AvroType) => ValueType
 
 function convert(type: AvroType, convertInner: Convert): ValueType {
-  if (type.logical?.format) return {kind: type.logical.isDecimal ? 'number' : 'text'}
+  const {logical} = type
+  if (logical?.isDecimal) return {kind: 'number'}
+  if (logical?.format) return {kind: 'text', format: logical.name.startsWith('timestamp') ? 'time' : undefined}
   switch (type.kind) {
     case 'null':
       return {kind: 'nil'}

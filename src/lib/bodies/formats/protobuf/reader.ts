@@ -1,5 +1,5 @@
-import {counted, number} from '../../../output/human.ts'
-import {MAX_DEPTH, MAX_VALUES} from '../../limits.ts'
+import {counted} from '../../../output/human.ts'
+import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../../limits.ts'
 
 /** https://protobuf.dev/programming-guides/encoding/ */
 export const WireType = {Varint: 0, Fixed64: 1, Length: 2, StartGroup: 3, EndGroup: 4, Fixed32: 5} as const
@@ -10,12 +10,12 @@ export class ValueCounter {
 
   add(count = 1): void {
     this.count += count
-    if (this.count > MAX_VALUES) throw new Error(`it has more than ${number(MAX_VALUES)} values`)
+    if (this.count > MAX_VALUES) throw tooManyValues()
   }
 }
 
 export function checkDepth(depth: number): void {
-  if (depth > MAX_DEPTH) throw new Error(`it is nested more than ${MAX_DEPTH} levels deep`)
+  if (depth > MAX_DEPTH) throw tooDeep()
 }
 
 /** Reads the wire format. It needs no library, so that decoding without a schema loads none. */
