@@ -8,7 +8,7 @@ import {encode as toMsgpack} from '@msgpack/msgpack'
 import {headers} from '@nats-io/transport-node'
 import avsc from 'avsc'
 import {encode as toCbor} from 'cborg'
-import {BIN, folder, human, machine, median, ROUNDS, run, startServer} from './lab.mjs'
+import {BIN, folder, human, machine, ROUNDS, run, startServer} from './lab.mjs'
 import {DECODED, REFUSED} from './large-bodies.mjs'
 
 const MESSAGES = Number(process.env.MESSAGES ?? 100_000)
@@ -76,7 +76,7 @@ async function measure(program, flags) {
 }
 
 async function measureSpeed() {
-  console.log(`\n${human(MESSAGES)} messages, medians of ${ROUNDS} interleaved runs`)
+  console.log(`\n${human(MESSAGES)} messages, the fastest of ${ROUNDS} interleaved runs`)
   for (const [format, body] of Object.entries(BODIES)) {
     await store(MESSAGES, body)
     const flags = ['--raw', '--decode', format, ...(format === 'avro' ? ['--schema', 'order.avsc'] : [])]
@@ -85,7 +85,8 @@ async function measureSpeed() {
       for (const [i, program] of PROGRAMS.entries()) times[i].push((await measure(program, flags)).seconds)
     }
 
-    const [own, other] = times.map(median)
+    // Other programs on the machine only ever add to the time.
+    const [own, other] = times.map((seconds) => Math.min(...seconds))
     const ratio = other ? `   ${(other / own).toFixed(2)}x as fast as the other` : ''
     console.log(`  ${format.padEnd(10)} ${human(MESSAGES / own).padStart(8)}/s${ratio}`)
   }

@@ -3,6 +3,8 @@ import {deflateRawSync, gzipSync} from 'node:zlib'
 
 const MIB = 1024 * 1024
 const VALUES = 2_000_000
+/** Each has a key and a value. */
+const MAPS = Math.floor(VALUES / 3) - 1
 
 const hex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 const repeat = (text, count) => Buffer.alloc((text.replaceAll(' ', '').length / 2) * count, hex(text))
@@ -33,13 +35,12 @@ const record = (name, type) => ({type: 'record', name: 'R', fields: [{name, type
 /** Bodies just below the limits. Each function returns its Content-Type, Content-Encoding and data. */
 export const DECODED = {
   'JSON, empty objects': () => json(list('{}', VALUES - 2)),
-  'JSON, objects and a bigint': () => json(list('{"a":1}', VALUES / 2 - 1, '9007199254740993')),
-  'JSON, numbers as keys': () => json(list('{"999":1}', VALUES / 2 - 1)),
+  'JSON, objects and a bigint': () => json(list('{"a":1}', MAPS, '9007199254740993')),
+  'JSON, numbers as keys': () => json(list('{"999":1}', MAPS)),
   'JSON, wide and deep': () =>
     json(`${'['.repeat(199)}${list('1', VALUES - 202, '9007199254740993')}${']'.repeat(199)}`),
   'JSON, one text': () => json(`["${'a'.repeat(60 * MIB)}",9007199254740993]`),
-  'MessagePack, numbers as keys': () =>
-    compressed('msgpack', join('dd', uint32(VALUES / 2 - 1), repeat('81 cd03e7 01', VALUES / 2 - 1))),
+  'MessagePack, numbers as keys': () => compressed('msgpack', join('dd', uint32(MAPS), repeat('81 cd03e7 01', MAPS))),
   'MessagePack, times': () => compressed('msgpack', join('dd', uint32(VALUES - 1), repeat('d6ff514b67b0', VALUES - 1))),
   'CBOR, bytes': () => compressed('cbor', join('5a', uint32(63 * MIB), Buffer.alloc(63 * MIB))),
   'Avro, records': () => container(record('a', 'null'), VALUES / 2, Buffer.alloc(0)),

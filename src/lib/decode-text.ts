@@ -7,9 +7,7 @@ type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 const HINT = 'save it as UTF-8'
 
 /** Detects the encoding by a byte order mark, or by the zero byte of UTF-16 without one. */
-function encodingOf(bytes: Uint8Array): Encoding {
-  const first = bytes[0]
-  const second = bytes[1]
+function encodingOf([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second)) return 'utf-16be'
   return 'utf-8'
@@ -25,8 +23,7 @@ export function decodeText(bytes: Uint8Array, name = 'the text'): string {
   const encoding = encodingOf(bytes)
   if (encoding !== 'utf-8') return decodeUtf16(new TextDecoder(encoding, {fatal: true}), bytes, name)
   if (!isUtf8(bytes)) throw new CliError(`${name}: line ${invalidLine(bytes)} is not valid UTF-8`, {hint: HINT})
-  // Faster than a TextDecoder, which matters for the bodies of messages.
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8', startsWithMark(bytes) ? 3 : 0)
+  return new TextDecoder().decode(bytes)
 }
 
 /** @param bytes the next chunk, or undefined at the end */
@@ -59,7 +56,7 @@ export async function* toUtf8(input: AsyncIterable<Uint8Array>, name = 'the inpu
   if (decoder) decodeUtf16(decoder, undefined, name)
 }
 
-const startsWithMark = (bytes: Uint8Array) => bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
+const startsWithMark = ([first, second, third]: Uint8Array) => first === 0xef && second === 0xbb && third === 0xbf
 
 /** Joins the first chunks until they have the three bytes of a byte order mark. */
 async function* withWholeStart(input: AsyncIterable<Uint8Array>) {

@@ -7,7 +7,7 @@ import {number} from '../output/human.ts'
 /** Levels of lists and maps. It is the limit of all JSON, so that what is decoded can be encoded again. */
 export {MAX_DEPTH}
 
-/** Values, including lists and maps, but not keys. Twice as many as fit into the default maximum payload. */
+/** Values, including lists, maps and their keys. About twice as many as fit into the default maximum payload. */
 export const MAX_VALUES = 2_000_000
 
 /** Digits of a number: the time to convert one grows faster than its length. Enough for 8,192 bits. */
@@ -19,7 +19,7 @@ export const MAX_BYTES = 64 * 1024 * 1024
 /** Characters of the printed JSON. Base64 of MAX_BYTES fits. */
 export const MAX_PRINTED = 96 * 1024 * 1024
 
-/** Frames of zstd and blocks of Avro, for each of which a decompressor is started. */
+/** Frames of zstd and blocks of Avro. Each starts a decompressor. */
 export const MAX_FRAMES = 10_000
 
 export const tooDeep = () => new Error(`it is nested more than ${MAX_DEPTH} levels deep`)

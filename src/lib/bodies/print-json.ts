@@ -14,7 +14,8 @@ export function printJson(value: unknown, indent?: number): string {
   const {characters, lines, levels, hasBigInt} = checkPrintedSize(value)
   const canIndent = indent !== undefined && characters + lines + levels * indent <= MAX_PRINTED
   const step = canIndent ? ' '.repeat(indent) : ''
-  return hasBigInt ? stringify(value, step, step ? '\n' : '') : JSON.stringify(value, undefined, step)
+  if (hasBigInt) return stringify(value, step, step ? '\n' : '')
+  return step ? JSON.stringify(value, undefined, step) : JSON.stringify(value)
 }
 
 /**
@@ -27,62 +28,85 @@ function stringify(value: unknown, step: string, outer: string): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
 
   const inner = outer + step
-  const isArray = Array.isArray(value)
-  const colon = step ? ': ' : ':'
-  let text = ''
-  for (const [key, member] of isArray ? value.entries() : Object.entries(value)) {
-    if (member === undefined && !isArray) continue
-    const label = isArray ? '' : JSON.stringify(key) + colon
-    text += (text ? ',' : '') + inner + label + stringify(member, step, inner)
+  const comma = `,${inner}`
+  if (Array.isArray(value)) {
+    const items = value.map((item) => stringify(item, step, inner))
+    return items.length > 0 ? `[${inner}${concatenate(items, comma)}${outer}]` : '[]'
   }
-  if (text) text += outer
-  return isArray ? `[${text}]` : `{${text}}`
+
+  const map = value as PlainMap
+  const colon = step ? ': ' : ':'
+  const keys = Object.keys(map).filter((key) => map[key] !== undefined)
+  const members = keys.map((key) => JSON.stringify(key) + colon + stringify(map[key], step, inner))
+  return members.length > 0 ? `{${inner}${concatenate(members, comma)}${outer}}` : '{}'
 }
+
+/** Unlike `join`, it does not copy the texts, which would happen once for each level. */
+const concatenate = (texts: string[], separator: string) => texts.reduce((all, text) => all + separator + text)
 
 /** @throws Error if the JSON of a value would be too large. Numbers are left out, because they have other limits. */
 export function checkPrintedSize(value: unknown): Size {
   // Most values are so small that their texts need not be read.
-  let size = new Size(value, (text) => text.length)
+  let size = counted && counted.value === value ? counted.size : new Size(value, false)
+  counted = undefined
   if (size.characters <= MAX_PRINTED && size.characters * ESCAPE_LENGTH > MAX_PRINTED) {
-    size = new Size(value, measureEscaped)
+    size = new Size(value, true)
   }
 
   if (size.characters > MAX_PRINTED) throw new Error(`it has more than ${bytes(MAX_PRINTED)} as JSON`)
   return size
 }
 
+/** A value whose keys were counted is usually printed next, so that one walk serves for both. */
+let counted: {value: unknown; size: Size} | undefined
+
+/** The number of keys in all maps of a value. */
+export function countKeys(value: unknown): number {
+  counted = {value, size: new Size(value, false)}
+  return counted.size.keys
+}
+
 class Size {
+  keys = 0
   /** Of texts and keys. */
   characters = 0
   lines = 0
   /** The sum of the levels of all lines. */
   levels = 0
   hasBigInt = false
-  private readonly measure: (text: string) => number
+  private readonly countsEscapes: boolean
 
-  constructor(value: unknown, measure: (text: string) => number) {
-    this.measure = measure
+  constructor(value: unknown, countsEscapes: boolean) {
+    this.countsEscapes = countsEscapes
     this.add(value, 0)
   }
 
   private add(value: unknown, level: number): void {
-    this.lines++
-    this.levels += level
-    if (typeof value === 'bigint') this.hasBigInt = true
-    if (typeof value === 'string') this.characters += this.measure(value)
-    if (typeof value !== 'object' || value === null) return
+    if (typeof value === 'string') this.addText(value)
+    else if (typeof value === 'bigint') this.hasBigInt = true
+    else if (typeof value === 'object' && value !== null) this.addMembers(value, level + 1)
+  }
 
-    // The line with the closing bracket.
-    this.lines++
-    this.levels += level
+  private addText(text: string): void {
+    this.characters += this.countsEscapes ? measureEscaped(text) : text.length
+  }
+
+  private addMembers(value: object, level: number): void {
+    // The closing bracket has a line, too.
+    let lines = 1
     if (Array.isArray(value)) {
-      for (const item of value) this.add(item, level + 1)
-      return
+      lines += value.length
+      for (let i = 0; i < value.length; i++) this.add(value[i], level)
+    } else {
+      for (const key in value) {
+        lines++
+        this.keys++
+        this.addText(key)
+        this.add((value as PlainMap)[key], level)
+      }
     }
-    for (const key in value) {
-      this.characters += this.measure(key)
-      this.add((value as PlainMap)[key], level + 1)
-    }
+    this.lines += lines
+    this.levels += lines * level
   }
 }
 

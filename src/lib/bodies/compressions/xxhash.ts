@@ -74,12 +74,13 @@ export function computeChecksum({buffer, byteOffset, length}: Buffer): number {
   const hash = at > 0 ? hashStripes(data, at) : new Word().copy(PRIME_5)
   hash.add(lane.set(0, length))
 
-  for (; at + 8 <= length; at += 8)
+  for (; at + 8 <= length; at += 8) {
     hash
       .xor(mix(readLane(data, at)))
       .rotate(27)
       .multiply(PRIME_1)
       .add(PRIME_4)
+  }
   for (; at + 4 <= length; at += 4) {
     hash.xor(lane.set(0, data.getInt32(at, true)).multiply(PRIME_1))
     hash.rotate(23).multiply(PRIME_2).add(PRIME_3)

@@ -42,8 +42,10 @@ function decompressInto(output: Buffer, frame: Frame): Buffer {
   const end = output.indexOf(MARK, frame.size)
   if (end < 0) throw new Error('the frame has another size than it declares')
 
-  output.fill(0, end, end + MARK.length)
-  return Buffer.from(output.subarray(0, end))
+  target.fill(0, end, end + MARK.length)
+  const content = Buffer.allocUnsafe(end)
+  output.copy(content, 0, 0, end)
+  return content
 }
 
 /** The library is faster with these than with Buffers. */
@@ -51,7 +53,10 @@ const toPlainArray = ({buffer, byteOffset, length}: Buffer) => new Uint8Array(bu
 
 function appendMark({bytes, lastBlock, hasChecksum}: Frame): Buffer {
   const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)
-  const marked = Buffer.concat([bytes.subarray(0, end), LAST_BLOCK, bytes.subarray(end)])
+  // The library skips the checksum without reading it.
+  const marked = Buffer.allocUnsafe(bytes.length + LAST_BLOCK.length)
+  marked.set(bytes)
+  marked.set(LAST_BLOCK, end)
   marked.writeUInt8(marked.readUInt8(lastBlock) & ~1, lastBlock)
   return marked
 }

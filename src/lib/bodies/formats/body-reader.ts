@@ -93,12 +93,16 @@ export class BodyReader {
 
     // Each further level would double the number of backslashes.
     if (wasInKey) throw new Error('a key of a map has a list or map as a key')
-    this.countValues(1)
     return printJson(key)
   }
 
-  /** @param hasOtherKeys whether the map has keys that were no text, such as 1, which cannot be told from "1" */
+  /**
+   * Adds an entry, and counts its key.
+   *
+   * @param hasOtherKeys whether the map has keys that were no text, such as 1, which is printed like "1"
+   */
   protected addEntry(map: PlainMap, key: string, value: unknown, hasOtherKeys = false): void {
+    this.countValues(1)
     if (Object.hasOwn(map, key)) {
       if (hasOtherKeys) throw new Error('two keys of a map are the same as text')
       this.note(REPEATED_KEY)

@@ -3,7 +3,8 @@ import {toJson} from '../../json.ts'
 import {jsonProblem} from '../../json-file.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
-import {type PlainMap, REPEATED_KEY, toPlainInteger} from '../plain.ts'
+import {REPEATED_KEY, toPlainInteger} from '../plain.ts'
+import {countKeys} from '../print-json.ts'
 import {Decimal} from './decimal.ts'
 import {isPlainNumber, toWhole} from './json-numbers.ts'
 import {findEndOfNumber, findEndOfText, JsonParser} from './json-parser.ts'
@@ -11,7 +12,7 @@ import {findEndOfNumber, findEndOfText, JsonParser} from './json-parser.ts'
 export const json: Codec = {
   name: 'json',
   decode(body, note) {
-    const text = decodeText(body)
+    const text = readText(body)
     const {keys, hasPlainNumbers} = scan(text)
     // JSON.parse is several times as fast, and checks the syntax.
     const value = parse(text)
@@ -26,6 +27,13 @@ export const json: Codec = {
   encode: (value) => Buffer.from(toJson(value)),
 }
 
+/** decodeText is slower, and needed only for errors, UTF-16 and a byte order mark. */
+function readText(body: Buffer): string {
+  const text = body.toString()
+  const isPlain = body[0] !== 0 && body[1] !== 0 && body[0] !== 0xef && !text.includes('\ufffd')
+  return isPlain ? text : decodeText(body)
+}
+
 function parse(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -38,43 +46,34 @@ function parse(text: string): unknown {
 function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   let depth = 0
   let keys = 0
-  let tokens = 0
+  let values = 0
   let hasPlainNumbers = true
 
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) {
       at = findEndOfText(text, at)
-      tokens++
+      values++
     } else if (code === 0x3a) {
       keys++
     } else if (code >= 0x30 && code <= 0x39) {
       const end = findEndOfNumber(text, at)
       hasPlainNumbers &&= isPlainNumber(text, at, end)
       at = end - 1
-      tokens++
+      values++
     } else if (code === 0x7b || code === 0x5b) {
       if (++depth > MAX_DEPTH) throw tooDeep()
-      tokens++
+      values++
     } else if (code === 0x7d || code === 0x5d) {
       depth--
     } else if (code === 0x74 || code === 0x66 || code === 0x6e) {
       // The first letter of true, false or null.
-      tokens++
+      values++
     }
   }
 
-  if (tokens - keys > MAX_VALUES || keys > MAX_VALUES) throw tooManyValues()
+  if (values > MAX_VALUES) throw tooManyValues()
   return {keys, hasPlainNumbers}
-}
-
-function countKeys(value: unknown): number {
-  if (typeof value !== 'object' || value === null) return 0
-
-  let keys = 0
-  if (Array.isArray(value)) for (const item of value) keys += countKeys(item)
-  else for (const key in value) keys += 1 + countKeys((value as PlainMap)[key])
-  return keys
 }
 
 /** Whole numbers are exact, others have the precision of a double. @throws Error if there is no such double */

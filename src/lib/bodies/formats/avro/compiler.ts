@@ -40,8 +40,9 @@ export class Compiler {
 
   compileDefinition({name, schema, document}: Pick<Definition, 'name' | 'schema' | 'document'>): NamedType {
     const known = this.named.get(name)
-    if (known && !isSameDefinition(known.schema, schema))
+    if (known && !isSameDefinition(known.schema, schema)) {
       throw new Error(`${quote(name)} has two different definitions`)
+    }
     if (known) return known.type
 
     const type = createNamedType(name, schema)
@@ -104,8 +105,9 @@ export class Compiler {
 
     const names = new Set<string>()
     for (const field of fields) {
-      if (!isMap(field) || typeof field.name !== 'string')
+      if (!isMap(field) || typeof field.name !== 'string') {
         throw new Error(`a field of ${quote(record.name)} has no name`)
+      }
       if (names.has(field.name)) throw new Error(`${quote(record.name)} has the field ${quote(field.name)} twice`)
       names.add(field.name)
       record.fields.push(this.compileField(field.name, field, scope))

@@ -2,7 +2,10 @@ import type {AvroType} from './types.ts'
 
 const EMPTY = 0xc15d213aa4d7a795n
 
-/** The CRC-64-AVRO of a schema, as single objects have it (https://avro.apache.org/docs/1.12.0/specification/#schema-fingerprints). */
+/**
+ * The CRC-64-AVRO of a schema, as single objects have it
+ * (https://avro.apache.org/docs/1.12.0/specification/#schema-fingerprints).
+ */
 export function computeFingerprint(type: AvroType): Buffer {
   let crc = EMPTY
   for (const byte of Buffer.from(JSON.stringify(toCanonical(type, new Set())))) {

@@ -56,8 +56,9 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
   }
 
   return (body, note) => {
-    if (body[0] === 0xc3 && body[1] === 1 && body.length >= SINGLE_OBJECT_BYTES)
+    if (body[0] === 0xc3 && body[1] === 1 && body.length >= SINGLE_OBJECT_BYTES) {
       return accept(readSingleObject(body), note)
+    }
     if (body[0] === 0 && body.length >= CONFLUENT_BYTES) return accept(readAfterZero(body), note)
     if (isContainer(body)) return accept(readWithOwnSchema(body), note)
     return new AvroReader(body, note).readBody(type)

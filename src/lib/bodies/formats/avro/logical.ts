@@ -1,30 +1,11 @@
-import type {Integer} from '../../../integers.ts'
 import {MAX_DIGITS} from '../../limits.ts'
 import {type PlainMap, readUnsigned} from '../../plain.ts'
 import {Decimal} from '../decimal.ts'
 import {isMap} from './definitions.ts'
 import {TIME_TYPES} from './times.ts'
+import type {LogicalType} from './types.ts'
 
-/** A value of the type that a logical type annotates. */
-export type Underlying = Integer | Buffer | string
-
-/** The meaning of a number, of bytes or of a text (https://avro.apache.org/docs/1.12.0/specification/#logical-types). */
-export type LogicalType = {
-  name: string
-  /** What it accepts, for errors. */
-  expects: string
-  /** Converts a value in the form of the logical type; undefined if it has another form, or does not fit. */
-  parse(value: unknown): Underlying | undefined
-  /** Absent if values are printed as their underlying type. Returns undefined for a value that has no text. */
-  format?(value: Underlying): string | undefined
-  /**
-   * Whether the type allows a value that was read. If this is absent, it allows all values of the underlying type, and
-   * they can be given in that form, too.
-   */
-  allows?(printed: string): boolean
-  /** Whether it is printed as text, and compared as a number. */
-  isDecimal?: boolean
-}
+// https://avro.apache.org/docs/1.12.0/specification/#logical-types
 
 /** Undefined for a logical type that is unknown or invalid, which the specification says to ignore. */
 export function readLogicalType(schema: PlainMap): LogicalType | undefined {
@@ -40,8 +21,9 @@ export function readLogicalType(schema: PlainMap): LogicalType | undefined {
 const isCount = (value: unknown): value is number => Number.isInteger(value) && Number(value) >= 0
 
 function createDecimal({precision, scale = 0}: PlainMap, size: number | undefined): LogicalType | undefined {
-  if (!isCount(precision) || !isCount(scale) || precision === 0 || scale > Math.min(precision, MAX_DIGITS))
+  if (!isCount(precision) || !isCount(scale) || precision === 0 || scale > Math.min(precision, MAX_DIGITS)) {
     return undefined
+  }
   if (size !== undefined && precision > Math.floor((8 * size - 1) * Math.log10(2))) return undefined
 
   return {

@@ -2,8 +2,7 @@ import type {Integer} from '../../../integers.ts'
 import {type PlainMap, setKey, toPlainInteger, toPlainNumber} from '../../plain.ts'
 import {BodyReader} from '../body-reader.ts'
 import {shortenFloat} from '../float.ts'
-import type {LogicalType, Underlying} from './logical.ts'
-import {type AvroType, nameBranch, type RecordType, type UnionType} from './types.ts'
+import {type AvroType, type LogicalType, nameBranch, type RecordType, type Underlying, type UnionType} from './types.ts'
 import {needsWrapping} from './unions.ts'
 
 /** Seven bytes have 49 bits, which a number keeps exactly. */

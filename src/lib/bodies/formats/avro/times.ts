@@ -1,6 +1,6 @@
 import {nanosecondsOf} from '../../../units.ts'
 import {canFormatTime, toTime} from '../../plain.ts'
-import type {LogicalType} from './logical.ts'
+import type {LogicalType} from './types.ts'
 
 type TimeType = LogicalType & {kind: 'int' | 'long'}
 

@@ -1,8 +1,29 @@
-import type {LogicalType} from './logical.ts'
+import type {Integer} from '../../../integers.ts'
 
 // The types of a schema (https://avro.apache.org/docs/1.12.0/specification/), with all names resolved.
 
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
+
+/** A value of the type that a logical type annotates. */
+export type Underlying = Integer | Buffer | string
+
+/** The meaning of a number, of bytes or of a text. */
+export type LogicalType = {
+  name: string
+  /** What it accepts, for errors. */
+  expects: string
+  /** Converts a value in the form of the logical type; undefined if it has another form, or does not fit. */
+  parse(value: unknown): Underlying | undefined
+  /** Absent if values are printed as their underlying type. Returns undefined for a value that has no text. */
+  format?(value: Underlying): string | undefined
+  /**
+   * Whether the type allows a value that was read. If this is absent, it allows all values of the underlying type, and
+   * they can be given in that form, too.
+   */
+  allows?(printed: string): boolean
+  /** Whether it is printed as text, and compared as a number. */
+  isDecimal?: boolean
+}
 
 export type PrimitiveType = {kind: (typeof PRIMITIVES)[number]; logical?: LogicalType}
 export type FixedType = {kind: 'fixed'; name: string; size: number; logical?: LogicalType}
