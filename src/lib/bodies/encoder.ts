@@ -9,7 +9,7 @@ import {headersFor, type Kind, parseKind} from './kind.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
 import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
 
-type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec | undefined
+type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec
 
 /** Converts bodies for `--encode`: the opposite of Decoder. */
 export class Encoder implements BodyEncoder {
@@ -50,7 +50,6 @@ export class Encoder implements BodyEncoder {
   private convert(body: Uint8Array, subject: string, headers: HeaderList | undefined): Uint8Array {
     const {format} = this.kind
     const codec = this.codecFor(subject, headers)
-    if (!codec) throw new UsageError(`--schema has no ${format} schema for the subject ${subject}`)
     const text = decodeText(body, 'the body')
     parseDocument('the body', text, undefined, ExitCode.Usage)
     // Keep the text, so that numbers keep all their digits.
@@ -63,10 +62,15 @@ export class Encoder implements BodyEncoder {
   }
 }
 
-function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['find']>): Codec | undefined {
+function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['find']>): Codec {
+  let codec: Codec | undefined
   try {
-    return schemas.find(message, format)
+    codec = schemas.find(message, format)
   } catch (error) {
     throw new UsageError(`--schema: ${(error as Error).message}`)
   }
+  if (codec) return codec
+
+  const hint = schemas.dependsOnHeaders ? 'add the header that selects the schema with -H' : undefined
+  throw new UsageError(`--schema has no ${format} schema for the subject ${message.subject}`, hint)
 }

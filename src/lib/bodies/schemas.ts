@@ -51,6 +51,10 @@ export class Schemas {
     return this.list.map(({codec}) => codec)
   }
 
+  get dependsOnHeaders(): boolean {
+    return this.list.some(({header, typeHeader}) => header || typeHeader)
+  }
+
   has(format: FormatName): boolean {
     return this.list.some((schema) => schema.format === format)
   }
