@@ -73,8 +73,8 @@ describe('the program files that a command loads', () => {
   })
 
   test.each([
-    ['context ls', 34, 230],
-    ['pub startup hello', 55, 480],
+    ['context ls', 34, 235],
+    ['pub startup hello', 56, 485],
     ['stream info ORDERS', 67, 475],
     ['stream state ORDERS', 67, 475],
     ['consumer info ORDERS C', 67, 475],

@@ -7,6 +7,7 @@ import type {Fields} from '../../src/lib/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../src/lib/jetstream/config/stream-fields.ts'
 import {ROOT} from './build.ts'
 
+const DECODING = ['decode', 'schema', 'import-path', 'emit-defaults']
 const GROUPS = ['pinned-groups', 'overflow-groups', 'prioritized-groups']
 const JETSTREAM_LIMITS = ['disk', 'memory', 'streams', 'consumers', 'max-pending', 'disk-stream', 'memory-stream']
 const ACCOUNT = [...JETSTREAM_LIMITS, 'stream-size-required'].map((name) => `js-${name}`)
@@ -76,8 +77,9 @@ export async function flagReads(): Promise<Map<string, Set<string>>> {
       // From the base class, which is not in the bundles.
       ...(code.includes('this.confirm(') ? ['force'] : []),
       ...(/this\.(confirmChange|announceLoss)\(/.test(code) ? ['force', 'dry-run'] : []),
-      ...(code.includes('this.printing(') ? ['raw', 'format', 'decode', 'schema', 'expression'] : []),
-      ...(code.includes('this.encoder(') ? ['encode', 'schema'] : []),
+      ...(code.includes('this.printing(') ? ['raw', 'format', 'expression', ...DECODING] : []),
+      ...(code.includes('this.decoder(') ? DECODING : []),
+      ...(code.includes('this.encoder(') ? ['encode', 'schema', 'import-path'] : []),
       ...(LISTED[id] ?? []),
     ]
     reads.set(id, new Set([...namesRead(code), ...more]))

@@ -292,7 +292,7 @@ describe('schemas', () => {
     const {event, ...others} = listFields(type)
     expect(others).toEqual({
       total: {kind: 'number'},
-      at: {kind: 'text'},
+      at: {kind: 'text', format: 'time'},
       state: {kind: 'enum', names: ['PAID']},
       next: {kind: 'union', options: [{kind: 'nil'}, type]},
     })
