@@ -1,97 +1,147 @@
-// A tour with a real cluster: each command is shown as it is typed, then its output. Fails if any step fails. On a
-// terminal it ends in `nats shell`, with the cluster still running.
+// Shows an order system on a real cluster, and fails if a command fails. On a terminal, it waits for a key after each
+// step and ends in `nats shell`.
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
-import {mkdtempSync} from 'node:fs'
+import {cpSync, mkdtempSync, symlinkSync} from 'node:fs'
 import {homedir, tmpdir} from 'node:os'
-import {join} from 'node:path'
+import {delimiter, dirname, join} from 'node:path'
+import {createInterface} from 'node:readline'
+import chalk from 'chalk'
+import {shellSetup, steps, traffic} from './demo/steps.mjs'
 import {spawnOnLeash} from './leash.mjs'
-import {tour} from './tour.mjs'
 
 const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
+const SHOP = join(import.meta.dirname, 'demo', 'shop')
+const CLEAR_SCREEN = '\u001b[H\u001b[2J'
+const CLEAR_LINE = '\r\u001b[K'
+/** q, Ctrl+C and Ctrl+D. */
+const QUIT_KEYS = ['q', '\u0003', '\u0004']
+
+const INVITATION = `The three servers are still running, and new orders keep arriving. Try:
+
+  browse                   show streams, consumers and messages
+  sub orders.> --count 3   print new orders
+  exit                     stop the servers
+`
+
+const isInteractive = process.stdin.isTTY && process.stdout.isTTY
 const home = mkdtempSync(join(tmpdir(), 'nats-demo-'))
-const clean = Object.entries(process.env).filter(([name]) => !name.startsWith('NATS_') || name === 'NATS_SERVER_BIN')
-const env = {
-  ...Object.fromEntries(clean),
-  HOME: home,
-  XDG_CONFIG_HOME: join(home, '.config'),
-  // Use the server downloaded earlier.
-  XDG_CACHE_HOME: process.env.XDG_CACHE_HOME || join(process.env.HOME || homedir(), '.cache'),
-  NODE: process.execPath,
-  BIN,
-}
-const [bold, dim, plain] =
-  process.stdout.isTTY && !process.env.NO_COLOR ? ['\u001b[1m', '\u001b[2m', '\u001b[0m'] : ['', '', '']
+const env = createEnvironment()
+if (process.env.NO_COLOR) chalk.level = 0
 
-/** Runs a line of shell in which `nats` is this checkout. The output is printed when it ends. */
-function begin(line) {
-  const child = spawnOnLeash('bash', ['-c', `nats() { "$NODE" "$BIN" "$@"; }\n${line}`], {cwd: home, env})
-  const chunks = []
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
-  return {child, line, output: () => Buffer.concat(chunks).toString(), done: once(child, 'close')}
-}
+// A closed pipe (`npm run demo | head`) ends the demo.
+let isOutputClosed = false
+process.stdout.on('error', () => {
+  isOutputClosed = true
+})
 
-/** Resolves when the step is ready, as its output shows, or has ended. */
-function until({child, ...step}, pattern) {
-  return new Promise((resolve) => {
-    const check = () => pattern.test(step.output()) && resolve()
-    child.stdout.on('data', check)
-    child.stderr.on('data', check)
-    child.on('close', resolve)
-    check()
-  })
-}
-
-async function show(step) {
-  const [code] = await step.done
-  console.log(`${bold}$ ${step.line}${plain}\n${step.output()}`)
-  if (code !== 0) throw new Error(`this step ended with exit code ${code}`)
-}
-
-async function take({title, run, beside, ready, over}) {
-  console.log(`${dim}# ${title}${plain}`)
-  const background = beside && begin(beside)
-  if (background) await until(background, ready)
-  await show(begin(run))
-  if (over) {
-    await until(background, over)
-    process.kill(-background.child.pid, 'SIGINT')
-  }
-  if (background) await show(background)
-}
-
-/** Lets the user try commands on the cluster. */
-async function openShell() {
-  console.log(
-    'The cluster is still running: try your own commands, such as `stream ls` or `browse`. `exit` stops it.\n',
+/** The demo neither sees nor changes the contexts of the user. */
+function createEnvironment() {
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !name.startsWith('NATS_') || name === 'NATS_SERVER_BIN',
   )
+  return {
+    ...Object.fromEntries(inherited),
+    HOME: home,
+    XDG_CONFIG_HOME: join(home, '.config'),
+    // Use the server downloaded earlier.
+    XDG_CACHE_HOME: process.env.XDG_CACHE_HOME || join(homedir(), '.cache'),
+    PATH: [dirname(process.execPath), process.env.PATH].join(delimiter),
+    BIN,
+  }
+}
+
+function copyShop() {
+  for (const name of ['nats', 'order.proto', 'orders.jsonl']) {
+    cpSync(join(SHOP, name), join(home, name), {recursive: true})
+  }
+  // As a link, it finds its packages.
+  symlinkSync(join(SHOP, 'billing.mjs'), join(home, 'billing.mjs'))
+}
+
+/** Starts a line of shell in which `nats` is this checkout. It ends with the demo at the latest. */
+function start(line, output) {
+  return spawnOnLeash('bash', ['-c', `nats() { node "$BIN" "$@"; }\n${line}`], {cwd: home, env, ...output})
+}
+
+async function run(line, output) {
+  const [code] = await once(start(line, output), 'close')
+  if (code !== 0) throw new Error(`this command ended with exit code ${code}: ${line}`)
+}
+
+/** Resolves to the addresses of the servers. */
+async function waitForServers(servers) {
+  // Shows the progress of a download.
+  servers.stderr.pipe(process.stderr)
+  for await (const line of createInterface(servers.stdout)) {
+    const urls = line.match(/nats:\/\/[\w.:]+/g)
+    if (!urls) continue
+    servers.stderr.unpipe().resume()
+    return urls
+  }
+  throw new Error('the servers did not start')
+}
+
+async function showStep({title, text, commands}, number) {
+  if (isInteractive) process.stdout.write(CLEAR_SCREEN)
+  console.log(`${chalk.bold(`${number}/${steps.length} ${title}`)}\n${text}\n`)
+
+  for (const command of commands) {
+    console.log(chalk.cyan(`$ ${command}`))
+    await run(command, {stdout: 1, stderr: 1})
+  }
+  if (!isInteractive) console.log()
+}
+
+/** Resolves to false if the user wants to quit. */
+async function askToContinue() {
+  process.stdin.setRawMode(true).resume()
+  process.stdout.write(chalk.dim('\nPress any key to continue, or q to quit'))
+  const [key] = await once(process.stdin, 'data')
+  process.stdin.setRawMode(false).pause()
+  process.stdout.write(CLEAR_LINE)
+  return !QUIT_KEYS.includes(String(key))
+}
+
+async function openShell() {
+  const silent = {stdout: 'ignore', stderr: 'ignore'}
+  await run(shellSetup, silent)
+  const clients = traffic.map((line) => start(line, silent))
+
+  console.log(CLEAR_SCREEN + INVITATION)
   // Ctrl+C is for the shell.
   process.on('SIGINT', () => {})
   await once(spawn(process.execPath, [BIN, 'shell'], {cwd: home, env, stdio: 'inherit'}), 'close')
+
+  for (const client of clients) client.stdin.end()
 }
 
+async function showDemo() {
+  for (const [index, step] of steps.entries()) {
+    await showStep(step, index + 1)
+    if (isOutputClosed) return
+    if (isInteractive && !(await askToContinue())) return
+  }
+  if (isInteractive) await openShell()
+}
+
+copyShop()
 console.error('Starting three servers ...')
 // A signal to the process group stops the servers. Then the shell removes the folder.
-const server = begin(`trap : TERM
-  nats server run --port 0 --cluster 3 --jetstream --install --context demo
+const servers = start(`trap : TERM
+  nats server run --port 0 --cluster 3 --install --context demo
   code=$?; cd /; rm -rf "$HOME"; exit $code`)
-// Shows the progress of a download.
-server.child.stderr.pipe(process.stderr)
-// A closed pipe (`npm run demo | head`) ends the tour.
-let isOver = false
-process.stdout.on('error', () => {
-  isOver = true
-})
+const stopped = once(servers, 'exit')
+
 try {
-  await until(server, /nats:\/\//)
-  server.child.stderr.unpipe()
-  if (server.child.exitCode !== null) throw new Error('the servers did not start')
-  for (const step of tour) if (!isOver) await take(step)
-  if (process.stdin.isTTY && process.stdout.isTTY) await openShell()
+  env.SHOP_SERVERS = (await waitForServers(servers)).join(',')
+  await showDemo()
 } catch (error) {
-  console.error(`nats demo: ${error.message}`)
-  process.exitCode = 1
+  if (!isOutputClosed) {
+    console.error(`nats demo: ${error.message}`)
+    process.exitCode = 1
+  }
 } finally {
-  server.child.stdin.end()
-  await server.done
+  servers.stdin.end()
+  await stopped
 }

@@ -12,8 +12,8 @@ const SCRIPT = 'exec 3<&0 < /dev/null; (cat <&3; kill 0) > /dev/null 2>&1 & exec
  * @param {string[]} args
  * @param {import('node:child_process').SpawnOptions} [options]
  */
-export function spawnOnLeash(command, args, {stderr = 'pipe', ...options} = {}) {
-  const stdio = ['pipe', 'pipe', stderr]
+export function spawnOnLeash(command, args, {stdout = 'pipe', stderr = 'pipe', ...options} = {}) {
+  const stdio = ['pipe', stdout, stderr]
   if (process.platform === 'win32') return spawn(command, args, {...options, stdio})
   const child = spawn('sh', ['-c', SCRIPT, 'sh', command, ...args], {...options, stdio, detached: true})
   child.stdin.on('error', () => {})

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import xterm from '@xterm/headless'
 
 const ROOT = join(import.meta.dirname, '..')
-const SIZE = {cols: 110, rows: 16}
+const SIZE = {cols: 120, rows: 13}
 /** Pixels of a character. */
 const [WIDTH, HEIGHT] = [8.4, 18]
 const [BACKGROUND, FOREGROUND] = ['#1b1f27', '#d7dae0']
@@ -20,13 +20,25 @@ stream add PAYMENTS --subjects payments.> --defaults
 stream add TELEMETRY --subjects telemetry.*.cpu,telemetry.*.disk --defaults
 consumer add ORDERS DISPATCH --filter orders.new --pull --max-pending 100 --defaults
 consumer add PAYMENTS LEDGER --pull --defaults
+consumer add EVENTS ANALYTICS --pull --defaults
 pub telemetry.eu.cpu x --count 250k --jetstream -q
 pub audit.login x --count 930 --jetstream -q
 pub events.click x --count 120k --jetstream -q
 pub orders.new '{"id":{{Count}}}' --count 4210 --jetstream -q
 pub payments.card x --count 12k --jetstream -q
 consumer next ORDERS DISPATCH --no-ack --count 100
-consumer next PAYMENTS LEDGER --count 12k`
+consumer next PAYMENTS LEDGER --count 12k
+consumer next EVENTS ANALYTICS --count 120k`
+
+/** These run while the picture is taken. */
+const TRAFFIC = [
+  'pub telemetry.eu.cpu x --count 1000000 --sleep 1ms -q',
+  'pub events.click x --count 1000000 --sleep 4ms -q',
+  'pub payments.card x --count 1000000 --sleep 25ms -q',
+  'pub orders.new x --count 1000000 --sleep 80ms -q',
+  'consumer sub PAYMENTS LEDGER --raw',
+  'consumer sub EVENTS ANALYTICS --raw',
+]
 
 /** Draws the cells of a terminal, those with the same style together. */
 function toSvg({buffer: {active}}) {
@@ -64,22 +76,25 @@ function draw(row, column, [isInverse, isBold, color], text) {
 
 const bin = join(ROOT, 'bin', 'nats.js')
 execFileSync(process.execPath, [bin, 'shell'], {input: SETUP, stdio: ['pipe', 'ignore', 'inherit']})
+const clients = TRAFFIC.map((line) => spawn(process.execPath, [bin, ...line.split(' ')], {stdio: 'ignore'}))
 
 const command = `stty cols ${SIZE.cols} rows ${SIZE.rows}; exec '${process.execPath}' '${bin}' browse`
 const browse = spawn('script', ['-qefc', command, '/dev/null'], {env: {...process.env, TERM: 'xterm-256color'}})
 const terminal = new xterm.Terminal({...SIZE, allowProposedApi: true})
-const shows = (text) =>
+const shows = (pattern) =>
   new Promise((resolve) => {
     const look = () => {
       const lines = Array.from({length: SIZE.rows}, (_, row) => terminal.buffer.active.getLine(row).translateToString())
-      if (lines.join('\n').includes(text)) resolve()
+      if (pattern.test(lines.join('\n'))) resolve()
       else setTimeout(look, 20)
     }
     look()
   })
 browse.stdout.on('data', (data) => terminal.write(data))
-await shows('❯ ORDERS')
+// Rates are known from the second update on.
+await shows(/❯ ORDERS.*PAYMENTS +payments\.> +[\d,]+ +[1-9]\d+ +[1-9]\d+/s)
 const svg = toSvg(terminal)
 browse.stdin.end('q')
+for (const client of clients) client.kill()
 // The port of the server changes each time.
 writeFileSync(join(ROOT, 'docs', 'images', 'browse.svg'), svg.replace(/127\.0\.0\.1:\d+/, '127.0.0.1:4222'))

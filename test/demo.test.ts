@@ -4,6 +4,7 @@ import {expect, test} from 'vitest'
 import {ROOT} from './support/build.ts'
 import {nats} from './support/cli.ts'
 import {temporaryFolder} from './support/lifetime.ts'
+import {Viewer} from './support/screen.ts'
 import {installedServer} from './support/servers.ts'
 
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
@@ -11,13 +12,31 @@ const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
 /** The demo and its servers create their files in TMPDIR, and remove them when they end. */
 const environment = async (folder: string) => ({TMPDIR: folder, NATS_SERVER_BIN: (await installedServer('newest'))!})
 
-test('the demo ends in a shell with running servers, and stops them afterwards', async () => {
+test('each step of the demo fits on the screen, and it ends in a shell with traffic', async () => {
   const folder = temporaryFolder()
-  const demo = nats.shellInTerminal(DEMO, {env: await environment(folder)})
+  const size = {cols: 80, rows: 24}
+  const demo = nats.shellInTerminal(DEMO, {env: await environment(folder), ...size})
+  const viewer = new Viewer(demo, size)
+
+  const results = [
+    /Created stream ORDERS/,
+    /"customer":"initech"/,
+    /order 3: FAILED.*has 1 dead letter/s,
+    /rate for CHF.*"currency": "CHF"/s,
+    /order 3: billed.*All is well/s,
+    /msgs\/sec.*P99/s,
+  ]
+  for (const [i, result] of results.entries()) {
+    await demo.waitFor('stdout', new RegExp(`${i + 1}/6 .*Press any key`, 's'))
+    // The title is still in the first line.
+    expect(await viewer.sees(new RegExp(`^${i + 1}/6 .*Press any key`, 's'))).toMatch(result)
+    viewer.press(' ')
+  }
+
   await demo.waitFor('stdout', /still running.*demo> /s)
-  demo.write('server list --context demo-sys\r')
-  await demo.waitFor('stdout', /still running.*local-3.*demo> /s)
-  demo.write('exit\r')
+  viewer.press('sub orders.> --count 1', 'return')
+  await demo.waitFor('stdout', /still running.*USD.*demo> /s)
+  viewer.press('exit', 'return')
   expect(await demo.done).toMatchObject({code: 0})
   expect(readdirSync(folder)).toEqual([])
 })
