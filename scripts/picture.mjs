@@ -3,9 +3,10 @@ import {execFileSync, spawn} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import xterm from '@xterm/headless'
+import {spawnOnLeash} from './leash.mjs'
 
 const ROOT = join(import.meta.dirname, '..')
-const SIZE = {cols: 120, rows: 13}
+const SIZE = {cols: 120, rows: 12}
 /** Pixels of a character. */
 const [WIDTH, HEIGHT] = [8.4, 18]
 const [BACKGROUND, FOREGROUND] = ['#1b1f27', '#d7dae0']
@@ -36,8 +37,8 @@ const TRAFFIC = [
   'pub events.click x --count 1000000 --sleep 4ms -q',
   'pub payments.card x --count 1000000 --sleep 25ms -q',
   'pub orders.new x --count 1000000 --sleep 80ms -q',
-  'consumer sub PAYMENTS LEDGER --raw',
-  'consumer sub EVENTS ANALYTICS --raw',
+  'consumer next PAYMENTS LEDGER --count 1000000 --raw',
+  'consumer next EVENTS ANALYTICS --count 1000000 --raw',
 ]
 
 /** Draws the cells of a terminal, those with the same style together. */
@@ -57,7 +58,7 @@ function toSvg({buffer: {active}}) {
   }
   const [width, height] = [(SIZE.cols + 2) * WIDTH, (SIZE.rows + 1) * HEIGHT]
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width.toFixed(0)} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="14">
-<title>nats browse, with a consumer that blocks a work queue</title>
+<title>nats browse: streams with their rates and backlog, and a consumer that blocks a work queue</title>
 <rect width="100%" height="100%" rx="8" fill="${BACKGROUND}"/>
 ${shapes.join('\n')}
 </svg>
@@ -76,7 +77,9 @@ function draw(row, column, [isInverse, isBold, color], text) {
 
 const bin = join(ROOT, 'bin', 'nats.js')
 execFileSync(process.execPath, [bin, 'shell'], {input: SETUP, stdio: ['pipe', 'ignore', 'inherit']})
-const clients = TRAFFIC.map((line) => spawn(process.execPath, [bin, ...line.split(' ')], {stdio: 'ignore'}))
+const clients = TRAFFIC.map((line) =>
+  spawnOnLeash(process.execPath, [bin, ...line.split(' ')], {stdout: 'ignore', stderr: 'ignore'}),
+)
 
 const command = `stty cols ${SIZE.cols} rows ${SIZE.rows}; exec '${process.execPath}' '${bin}' browse`
 const browse = spawn('script', ['-qefc', command, '/dev/null'], {env: {...process.env, TERM: 'xterm-256color'}})
@@ -92,9 +95,9 @@ const shows = (pattern) =>
   })
 browse.stdout.on('data', (data) => terminal.write(data))
 // Rates are known from the second update on.
-await shows(/❯ ORDERS.*PAYMENTS +payments\.> +[\d,]+ +[1-9]\d+ +[1-9]\d+/s)
+await shows(/❯ ORDERS.*PAYMENTS\D+[\d,]+ +[1-9]\d+ +[1-9]\d+/s)
 const svg = toSvg(terminal)
 browse.stdin.end('q')
-for (const client of clients) client.kill()
+for (const client of clients) client.stdin.end()
 // The port of the server changes each time.
 writeFileSync(join(ROOT, 'docs', 'images', 'browse.svg'), svg.replace(/127\.0\.0\.1:\d+/, '127.0.0.1:4222'))
