@@ -7,6 +7,7 @@ import {temporaryFolder} from './support/lifetime.ts'
 import {startServer} from './support/server.ts'
 import {installedServer} from './support/servers.ts'
 import {blocksOf, typeInto} from './support/session.ts'
+import {findMissingLines, readExamples} from './support/shown-output.ts'
 
 test('the recipes of docs/cookbook.md work in their order', async () => {
   const [prod, other] = await Promise.all([startServer({jetstream: true}), startServer({jetstream: true})])
@@ -52,4 +53,6 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
   expect(output).toContain('tests use nats://')
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')
+  const shown = readExamples(page).flatMap((example) => example.shown)
+  expect(findMissingLines(shown, output)).toEqual([])
 })

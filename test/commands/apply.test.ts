@@ -11,7 +11,6 @@ import {connectTo} from '../support/client.ts'
 import {startDam} from '../support/dam.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {accountsConfig, accountsOf, startServer, type TestServer} from '../support/server.ts'
-import {blocksOf} from '../support/session.ts'
 
 const SECOND = 1e9
 
@@ -353,6 +352,5 @@ describe('apply', () => {
       expect((await shell(check)).code).toBe(10)
       await nats('stream rm ORDERS --force')
     }
-    expect(blocksOf(text).flat()[0]).toBe('nats export --output nats/')
   })
 })

@@ -206,10 +206,12 @@ describe('files', () => {
 
   test('can be the examples in docs/apply.md', async () => {
     const text = readFileSync(join(ROOT, 'docs', 'apply.md'), 'utf8')
-    const examples = [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block!)
-    const read = await Promise.all(examples.slice(0, 2).map((example) => readFiles({'a.yaml': example})))
+    const blocks = [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block!)
+    const examples = blocks.filter((block) => /^streams:/m.test(block))
+    const read = await Promise.all(examples.map((example) => readFiles({'a.yaml': example})))
     expect(read.map(({wanted, error}) => error ?? [...wanted.keys()])).toEqual([
       ['ORDERS', 'KV_CONFIG', 'OBJ_INVOICES'],
+      ['ORDERS'],
       ['ORDERS', 'RETURNS'],
     ])
   })
