@@ -60,6 +60,17 @@ describe('a script', () => {
     expect({stdout, code}).toEqual({stdout: 'DARKdark', code: 0})
   })
 
+  test.each([
+    ['a pipe', 'echo hi | nats shell -f lines'],
+    ['a file', 'echo hi > input; nats shell -f lines < input'],
+  ])('keeps stdin open after a command has read it: %s', async (_, line) => {
+    const cwd = temporaryFolder()
+    writeFileSync(join(cwd, 'lines'), 'pub a\npub b\n!cat\npub c\n')
+    const {stderr, code} = await server.nats.shell(line, {cwd})
+    expect(code, stderr).toBe(0)
+    expect(stderr.match(/(?<=Published )\d+/g)).toEqual(['3', '0', '0'])
+  })
+
   test('runs benchmarks in their own process, and commands without the input of the script', async () => {
     const {stdout, code} = await script(
       'bench pub b --msgs 10 --clients 2 --json\nkv put CONFIG empty\nkv get CONFIG theme --raw',

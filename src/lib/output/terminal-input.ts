@@ -1,4 +1,4 @@
-import {createReadStream} from 'node:fs'
+import {createReadStream, read} from 'node:fs'
 import {Readable} from 'node:stream'
 import type {ReadStream} from 'node:tty'
 import {isBackground} from './job.ts'
@@ -52,7 +52,7 @@ function stopReading(stream: ReadStream): void {
 function readWithBun(receive: Receive): () => void {
   const reader = Bun.file(0).stream().getReader()
   let isStopped = false
-  const read = async () => {
+  const readAll = async () => {
     while (!isStopped) {
       const {value, done} = await reader.read()
       if (value) receive(value)
@@ -62,7 +62,7 @@ function readWithBun(receive: Receive): () => void {
   const end = () => {
     if (!isStopped) receive(null)
   }
-  read().then(end, end)
+  readAll().then(end, end)
   return () => {
     isStopped = true
     void reader.cancel()
@@ -115,6 +115,9 @@ export class TerminalInput extends Readable {
   }
 }
 
+/** Since Node 22, and in Bun, destroying a stream closes descriptor 0 despite `autoClose`. The next command needs it. */
+const WITHOUT_CLOSING = {read, close: (_fd: number, done: () => void) => done()}
+
 /** A new stream for stdin, because one that was closed or read to its end cannot be reused. */
 export const newInput = (): Readable =>
-  isTerminal(0) ? new TerminalInput() : createReadStream('', {fd: 0, autoClose: false})
+  isTerminal(0) ? new TerminalInput() : createReadStream('', {fd: 0, autoClose: false, fs: WITHOUT_CLOSING})
