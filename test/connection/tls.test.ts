@@ -1,7 +1,10 @@
+import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {secretFile} from '../support/auth.ts'
 import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../support/certs.ts'
 import {nats} from '../support/cli.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
 import {freePorts, startServer, type TestServer} from '../support/server.ts'
 
 type Servers = Record<'open' | 'tls' | 'mutual' | 'first' | 'wss' | 'elsewhere' | 'expired' | 'old', TestServer>
@@ -54,6 +57,24 @@ describe('a server with TLS', () => {
   test('is trusted when the system trusts its authority', async () => {
     expect(await probe('tls', [], {env: {SSL_CERT_FILE: authority.ca}})).toMatchObject(accepted)
     expect(await probe('tls', [], {env: {NODE_EXTRA_CA_CERTS: authority.ca}})).toMatchObject(accepted)
+  })
+
+  test('is trusted when its authority is in a folder of SSL_CERT_DIR, whatever else is in it', async () => {
+    const folder = temporaryFolder()
+    const damaged = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'
+    writeFileSync(join(folder, 'damaged.pem'), damaged)
+    mkdirSync(join(folder, 'subfolder'))
+    symlinkSync('missing', join(folder, 'dead-link'))
+    symlinkSync(stranger.ca, join(folder, 'stranger.0'))
+    symlinkSync(client.key, join(folder, 'key.pem'))
+    const env = {SSL_CERT_DIR: `${folder}/missing::${text}:${folder}`}
+    expect((await probe('tls', [], {env})).code).toBe(5)
+    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: authority.ca}})).toMatchObject(accepted)
+
+    writeFileSync(join(folder, 'company'), damaged + readFileSync(authority.ca, 'utf8'))
+    expect(await probe('tls', [], {env})).toMatchObject(accepted)
+    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: stranger.ca}})).toMatchObject(accepted)
+    expect((await probe('tls', ['--tlsca', stranger.ca], {env})).code).toBe(5)
   })
 
   test('is not trusted otherwise', async () => {

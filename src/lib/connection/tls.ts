@@ -1,20 +1,11 @@
-import {existsSync, readFileSync} from 'node:fs'
 import type {SecureContextOptions} from 'node:tls'
 import {UsageError} from '../errors.ts'
 import type {Tls} from '../wire/server.ts'
+import {readSystemAuthorities} from './authorities.ts'
 import {embedded, readLocation, shownLocation} from './location.ts'
 import {type Setting, type Settings, sourceOf} from './settings.ts'
 
 type File = 'tlsca' | 'tlscert' | 'tlskey'
-
-/** The certificate authorities of the system, in the places where Go searches for them. */
-const SYSTEM_ROOTS = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/ca-bundle.pem',
-  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
-  '/etc/ssl/cert.pem',
-]
 
 export async function loadTls(settings: Settings): Promise<Tls> {
   const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
@@ -30,7 +21,7 @@ export async function loadTls(settings: Settings): Promise<Tls> {
     required,
     first: tlsfirst.value,
     options: () => {
-      options ??= {...given, ca: given.ca ?? trusted()}
+      options ??= {...given, ca: given.ca ?? readSystemAuthorities()}
       return options
     },
   }
@@ -61,14 +52,4 @@ function read(setting: Setting | undefined, flag: File): string | undefined {
   if (!setting) return undefined
   if (setting.value.startsWith('data:')) return embedded(setting.value)
   return readLocation(setting.value, sourceOf(setting, flag))
-}
-
-/**
- * Reads SSL_CERT_FILE or the authorities of the system, and NODE_EXTRA_CA_CERTS. Returns undefined if there are none,
- * to use those of Node.
- */
-function trusted(): string[] | undefined {
-  const system = process.env.SSL_CERT_FILE || SYSTEM_ROOTS.find((path) => existsSync(path))
-  const files = [system, process.env.NODE_EXTRA_CA_CERTS].filter((path): path is string => !!path && existsSync(path))
-  return files.length > 0 ? files.map((path) => readFileSync(path, 'utf8')) : undefined
 }
