@@ -9,6 +9,7 @@ import {
   readSync,
   realpathSync,
   rmSync,
+  type Stats,
   statSync,
   writeFileSync,
 } from 'node:fs'
@@ -24,6 +25,17 @@ export {decodeText}
 /** Whether an error means that the file does not exist. */
 export function isMissing(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '')
+}
+
+/** The status of a file, or undefined if it does not exist. */
+export function statIfExists(path: string): Stats | undefined {
+  try {
+    return statSync(path, {throwIfNoEntry: false})
+  } catch (error) {
+    // For a path below a file, Node 20 throws, and newer versions do not.
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return undefined
+    throw error
+  }
 }
 
 /** The text of a file, or undefined if it does not exist. */
@@ -67,7 +79,7 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 export function streamAt(path: string): string | number | undefined {
   const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
   if (descriptor !== undefined) return Number(descriptor)
-  return statSync(path, {throwIfNoEntry: false})?.isFile() === false ? path : undefined
+  return statIfExists(path)?.isFile() === false ? path : undefined
 }
 
 const STANDARD: {[path: string]: number} = {'/dev/stdout': 1, '/dev/stderr': 2}
@@ -263,14 +275,14 @@ export function tooLarge(name: string, maxSize: number): CliError {
  * @returns the topmost folder created, or undefined if all existed
  */
 export function makeFolder(path: string, mode?: number): string | undefined {
-  if (statSync(path, {throwIfNoEntry: false})?.isDirectory()) return undefined
+  if (statIfExists(path)?.isDirectory()) return undefined
   const parent = dirname(path)
   const topmost = parent === path ? undefined : makeFolder(parent, mode)
   try {
     mkdirSync(path, {mode})
   } catch (error) {
     // Another process may have created it.
-    if (!statSync(path, {throwIfNoEntry: false})?.isDirectory()) throw error
+    if (!statIfExists(path)?.isDirectory()) throw error
     return topmost
   }
   return topmost ?? path

@@ -1,6 +1,7 @@
 import {createHash, randomUUID} from 'node:crypto'
-import {readdirSync, readFileSync, readlinkSync, rmSync, statSync} from 'node:fs'
+import {readdirSync, readFileSync, readlinkSync, rmSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
+import {statIfExists} from './files.ts'
 
 /** A file that was not written or touched for this long (ms) is abandoned. */
 const ABANDONED_MS = 3600_000
@@ -43,7 +44,7 @@ function filesIn(folder: string): string[] {
 function isAbandoned(file: string): boolean {
   const [, space, pid] = /\.partial\.(\w+)-(\d+)\./.exec(basename(file)) ?? []
   if (space && space === processSpace() && !isAlive(Number(pid))) return true
-  const touched = statSync(file, {throwIfNoEntry: false})?.mtimeMs ?? 0
+  const touched = statIfExists(file)?.mtimeMs ?? 0
   return Date.now() - touched > ABANDONED_MS
 }
 

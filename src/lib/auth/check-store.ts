@@ -1,4 +1,4 @@
-import {statSync} from 'node:fs'
+import {statIfExists} from '../files.ts'
 import {covers} from '../message/subject.ts'
 import type {Finding, Severity} from '../output/findings.ts'
 import {duration} from '../output/human.ts'
@@ -92,7 +92,7 @@ export function checkStore(only: string | undefined, expiry: number) {
 
 /** Whether other users can read a file. On Windows the mode does not show this. */
 function isOpen(file: string): boolean {
-  const mode = statSync(file, {throwIfNoEntry: false})?.mode ?? 0
+  const mode = statIfExists(file)?.mode ?? 0
   return !isWindows && (mode & 0o077) !== 0
 }
 

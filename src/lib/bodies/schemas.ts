@@ -1,5 +1,6 @@
-import {readdirSync, statSync} from 'node:fs'
+import {readdirSync} from 'node:fs'
 import {CliError, UsageError} from '../errors.ts'
+import {statIfExists} from '../files.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {matcher} from '../message/subject.ts'
 import {quote} from '../secrets.ts'
@@ -92,7 +93,7 @@ function chooseType(schema: Schema | undefined, {headers}: Addressed): Codec | u
 /** A folder has Avro schemas if it has no .proto file. @param wanted decides if it has both */
 function findFormat(path: string, wanted: FormatName | undefined): 'avro' | 'protobuf' {
   if (/\.(avsc|json)$/i.test(path)) return 'avro'
-  if (!statSync(path, {throwIfNoEntry: false})?.isDirectory()) return 'protobuf'
+  if (!statIfExists(path)?.isDirectory()) return 'protobuf'
   if (wanted === 'avro' || wanted === 'protobuf') return wanted
 
   const files = readdirSync(path, {recursive: true, encoding: 'utf8'})

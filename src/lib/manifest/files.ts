@@ -1,9 +1,10 @@
-import {readdirSync, realpathSync, statSync} from 'node:fs'
+import {readdirSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {UsageError} from '../errors.ts'
+import {statIfExists} from '../files.ts'
 import {inputName} from '../message/stdin.ts'
 
-const isFolder = (path: string) => statSync(path, {throwIfNoEntry: false})?.isDirectory() === true
+const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
 
 /** The files of a folder and its subfolders, or the path itself. @throws UsageError for a folder without files */
 export function filesOf(path: string): string[] {

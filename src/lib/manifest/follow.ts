@@ -1,8 +1,8 @@
-import {statSync} from 'node:fs'
 import {closeConnection, openConnection} from '../connection/connect.ts'
 import {shellWord} from '../connection/context/context.ts'
 import type {Settings} from '../connection/settings.ts'
 import {CliError, describeError, ExitCode, UsageError} from '../errors.ts'
+import {statIfExists} from '../files.ts'
 import {apiOver} from '../jetstream/api.ts'
 import {Announcement} from '../jetstream/loss/announcement.ts'
 import {isLoss} from '../jetstream/loss/loss.ts'
@@ -156,7 +156,7 @@ const hasPassed = (ms: number, signal: AbortSignal): Promise<boolean> =>
   )
 
 function stamp(file: string): string {
-  const {mtimeMs, size, ino} = statSync(file, {throwIfNoEntry: false}) ?? {}
+  const {mtimeMs, size, ino} = statIfExists(file) ?? {}
   return [file, mtimeMs, size, ino].join(' ')
 }
 

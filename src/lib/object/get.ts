@@ -1,8 +1,9 @@
 import {createHash} from 'node:crypto'
-import {constants, rmSync, type Stats, statSync} from 'node:fs'
+import {constants, rmSync, type Stats} from 'node:fs'
 import {chmod, type FileHandle, open, readdir, realpath, rm, stat, utimes} from 'node:fs/promises'
 import {basename, dirname, join, posix, resolve} from 'node:path'
 import {CliError, describeError, UsageError} from '../errors.ts'
+import {statIfExists} from '../files.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {bytes} from '../output/human.ts'
 import {OutputClosed, writeFully} from '../output/stdout.ts'
@@ -53,9 +54,9 @@ export function findTarget(name: string, output: string | undefined): Target {
   }
   if (base.includes('\0')) throw new UsageError(`--output: no file can be called ${quote(base)}`)
   const path = resolve(base)
-  const stats = statSync(path, {throwIfNoEntry: false})
+  const stats = statIfExists(path)
   if (stats?.isDirectory()) throw new UsageError(`${path} is a folder`, 'name the file with --output')
-  if (!stats && !statSync(dirname(path), {throwIfNoEntry: false})?.isDirectory())
+  if (!stats && !statIfExists(dirname(path))?.isDirectory())
     throw new CliError(`cannot write ${path}: there is no folder ${dirname(path)}`)
   return {path, stats}
 }

@@ -1,10 +1,10 @@
 import {createHash} from 'node:crypto'
-import {createReadStream, lstatSync, type Stats, statSync} from 'node:fs'
+import {createReadStream, lstatSync, type Stats} from 'node:fs'
 import {readdir, rm, rmdir} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 import {forEachConcurrently} from '../concurrent.ts'
 import {CliError} from '../errors.ts'
-import {makeFolder} from '../files.ts'
+import {makeFolder, statIfExists} from '../files.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {bytes} from '../output/human.ts'
@@ -13,7 +13,7 @@ import {fileKey, nameFault} from '../platform.ts'
 import {quote} from '../secrets.ts'
 import {checkObjectName, findObject, MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
-export const isFolder = (path: string): boolean => statSync(path, {throwIfNoEntry: false})?.isDirectory() ?? false
+export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
 
 type LocalFile = {
   path: string

@@ -1,11 +1,10 @@
-import {statSync} from 'node:fs'
 import {backupOf, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '../../../lib/auth/backup.ts'
 import {readKey, writeNew} from '../../../lib/auth/files.ts'
 import {readJwt} from '../../../lib/auth/jwt.ts'
 import {chooseOperator} from '../../../lib/auth/select.ts'
 import type {Operator} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {readWhole} from '../../../lib/files.ts'
+import {readWhole, statIfExists} from '../../../lib/files.ts'
 import {Args, force, text} from '../../../lib/flags.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
@@ -47,7 +46,7 @@ export default class AuthOperatorBackup extends NatsCommand {
  * backup of this operator: it may be for an older key.
  */
 function isReplaceable(file: string, {claims}: Operator): boolean {
-  if (!statSync(file, {throwIfNoEntry: false})?.isFile()) return true
+  if (!statIfExists(file)?.isFile()) return true
   try {
     const bytes = readWhole(file, MAX_BACKUP_SIZE)
     // mktemp creates an empty file.

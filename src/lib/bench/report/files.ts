@@ -1,7 +1,7 @@
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '../../errors.ts'
-import {followLink, replaceFile, watchReplacement} from '../../files.ts'
+import {followLink, replaceFile, statIfExists, watchReplacement} from '../../files.ts'
 import {renderCsv} from '../../output/csv.ts'
 import {quote} from '../../secrets.ts'
 import type {Role} from '../plan.ts'
@@ -89,7 +89,7 @@ function checkTarget(flag: string, path: string): string {
   if (path.includes('\0')) throw cannot('the name is invalid')
   const absolute = resolve(path)
   try {
-    if (path.endsWith('/') || statSync(path, {throwIfNoEntry: false})?.isDirectory()) throw cannot('it is a folder')
+    if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
     const target = followLink(absolute)
     const folder = dirname(target)
     if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)

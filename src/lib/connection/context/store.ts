@@ -1,6 +1,6 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
-import {CliError, NotFoundError} from '../../errors.ts'
+import {CliError, describeError, NotFoundError} from '../../errors.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../files.ts'
 import {configFolder, homeFolder} from '../../platform.ts'
 import {quote} from '../../secrets.ts'
@@ -236,7 +236,7 @@ async function changing<T>(action: string, work: () => T): Promise<T> {
     return await withLock(join(configFolder(), 'context.lock'), work)
   } catch (cause) {
     if (!('code' in (cause as Error))) throw cause
-    throw new CliError(`cannot ${action}: ${(cause as Error).message}`, {
+    throw new CliError(`cannot ${action}: ${describeError(cause).message}`, {
       cause,
       hint: `contexts are kept in ${contextFolder()}; set XDG_CONFIG_HOME to a folder that can be written`,
     })

@@ -1,8 +1,8 @@
 import {createHash} from 'node:crypto'
-import {existsSync, readdirSync, rmdirSync, rmSync, statSync, utimesSync, writeFileSync} from 'node:fs'
+import {existsSync, readdirSync, rmdirSync, rmSync, utimesSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, NotFoundError} from '../../errors.ts'
-import {makeFolder, readNamedFile, withLock} from '../../files.ts'
+import {makeFolder, readNamedFile, statIfExists, withLock} from '../../files.ts'
 import {isObject} from '../../jetstream/api.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '../../jetstream/streams.ts'
 import {toJson} from '../../json.ts'
@@ -55,7 +55,7 @@ export function backupFolders(directory: string): string[] {
 }
 
 function checkFolder(path: string): void {
-  const found = statSync(path, {throwIfNoEntry: false})
+  const found = statIfExists(path)
   if (!found) throw new NotFoundError(`no such folder: ${path}`)
   if (!found.isDirectory()) throw new NotFoundError(`${path} is not a folder`)
 }
