@@ -1,17 +1,21 @@
 #!/bin/sh
-# Installs the executable of a release of nats, without root:
-#
-#   curl -fsSL https://github.com/_OWNER_/nats/releases/latest/download/install.sh | sh
-#
-# Variables that change what it does:
-#
-#   NATS_VERSION      the version, for example 0.1.0, instead of the newest
-#   NATS_SHA256       the expected checksum of the archive, instead of the one in the release
-#   NATS_INSTALL_DIR  the folder, instead of one in PATH
-#   NATS_RELEASES     the address of a mirror of the releases
+# Installs the executable of a release of nats, without root. `sh install.sh --help` lists the settings.
 set -eu
 
 releases=${NATS_RELEASES:-https://github.com/_OWNER_/nats/releases}
+
+usage() {
+  cat <<'END'
+Usage: [VARIABLE=VALUE ...] sh install.sh
+
+Installs the executable of a release of nats. It takes no arguments, only these variables:
+
+  NATS_VERSION      the version, for example 0.2.0 (default: latest)
+  NATS_SHA256       the expected checksum of the archive (default: the one in the release)
+  NATS_INSTALL_DIR  the folder (default: one in PATH, usually ~/.local/bin)
+  NATS_RELEASES     the address of a mirror of the releases
+END
+}
 
 fail() {
   echo "install.sh: $*" >&2
@@ -60,14 +64,85 @@ find_folder() {
   echo "$HOME/.local/bin"
 }
 
+check_arguments() {
+  for argument in "$@"; do
+    case $argument in
+      -h | --help) ;;
+      *)
+        printf 'install.sh: unknown argument: %s\n\n' "$argument" >&2
+        usage >&2
+        exit 2
+        ;;
+    esac
+  done
+  if [ $# -gt 0 ]; then
+    usage
+    exit 0
+  fi
+}
+
+# Also true for a link whose target is missing.
+exists() {
+  [ -e "$1" ] || [ -L "$1" ]
+}
+
+# is_replaceable OLD NEW: whether OLD is this program, in any version. The Go client has the same name and prints its
+# version in the same way, so this searches for the name of a variable that only this program has.
+is_replaceable() {
+  [ ! -L "$1" ] && { cmp -s "$1" "$2" || grep -qs NATS_SHELL_CONTEXT "$1"; }
+}
+
+# Prints the first of PATH.old, PATH.old.2, ... that does not exist.
+find_backup_name() {
+  name=$1.old
+  number=1
+  while exists "$name"; do
+    number=$((number + 1))
+    name=$1.old.$number
+  done
+  echo "$name"
+}
+
+# place FILE PATH: moves the executable to its path. Another program with this name is kept.
+place() {
+  [ ! -d "$2" ] || fail "$2 is a folder; choose another place with NATS_INSTALL_DIR"
+  # Copying between file systems can fail half-way, renaming cannot.
+  draft=$2.new.$$
+  { mkdir -p "$folder" && mv "$1" "$draft"; } || fail "cannot write to $folder; choose another folder with NATS_INSTALL_DIR"
+
+  if ! exists "$2"; then
+    mv "$draft" "$2"
+    echo "Installed nats $version as $2. To undo this: rm '$2'"
+  elif is_replaceable "$2" "$draft"; then
+    mv -f "$draft" "$2"
+    echo "Installed nats $version as $2, in place of the earlier installation."
+  else
+    backup=$(find_backup_name "$2")
+    mv "$2" "$backup"
+    mv "$draft" "$2"
+    echo "Installed nats $version as $2. To undo this: mv '$backup' '$2'"
+    echo "The program that had this name is now $backup. To use both: mv -i '$backup' '$folder/nats-go${program#nats}'"
+  fi
+}
+
 # Everything is in a function, so that nothing runs if the download of this script breaks off.
 main() {
+  check_arguments "$@"
+  # No name on GitHub begins with an underscore.
+  case $releases in
+    https://github.com/_*) fail 'there are no public releases yet. In a clone, run: npm ci && npm run install:executable' ;;
+  esac
+
   target=$(find_system)
   temporary=$(mktemp -d)
-  trap 'rm -rf "$temporary" "${path:-$temporary}.new"' EXIT
+  draft=$temporary/draft
+  trap 'rm -rf "$temporary" "$draft"' EXIT
   trap 'exit 1' HUP INT TERM
 
-  if [ -n "${NATS_VERSION:-}" ]; then from=$releases/download/v${NATS_VERSION#v}; else from=$releases/latest/download; fi
+  case ${NATS_VERSION:-latest} in
+    latest) from=$releases/latest/download ;;
+    *) from=$releases/download/v${NATS_VERSION#v} ;;
+  esac
   download "$from/SHA256SUMS" "$temporary/SHA256SUMS"
   line=$(grep "  nats-[^ ]*-$target\.tar\.gz\$" "$temporary/SHA256SUMS") || fail "$from has no executable for $target"
   archive=${line#*  }
@@ -87,16 +162,8 @@ main() {
     fail 'the executable does not run on this machine. On Alpine it needs libstdc++: apk add libstdc++'
 
   folder=${NATS_INSTALL_DIR:-$(find_folder)}
-  mkdir -p "$folder"
   path=$folder/$program
-  mv "$temporary/$name/$program" "$path.new"
-  undo="rm '$path'"
-  if [ -e "$path" ]; then
-    mv "$path" "$path.old"
-    undo="mv '$path.old' '$path'"
-  fi
-  mv "$path.new" "$path"
-  echo "Installed nats $version as $path. To undo this: $undo"
+  place "$temporary/$name/$program" "$path"
 
   case :$PATH: in
     *":$folder:"*) ;;
@@ -108,4 +175,4 @@ main() {
   fi
 }
 
-main
+main "$@"

@@ -1,11 +1,21 @@
 import {execFileSync} from 'node:child_process'
 import {createHash} from 'node:crypto'
-import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
+import {KEPT} from '../src/lib/connection/context/store.ts'
 import {ROOT} from './support/build.ts'
 import {nats, startProgram} from './support/cli.ts'
 import {atEnd, temporaryFolder} from './support/lifetime.ts'
@@ -41,28 +51,65 @@ async function serveReleases({damaged = false} = {}): Promise<string> {
 }
 
 /** Runs the script in an empty HOME, with `~/.local/bin` in PATH. */
-async function install(url: string, env: Record<string, string> = {}) {
+async function install(url: string, env: Record<string, string> = {}, args: string[] = []) {
   const home = temporaryFolder()
   const folder = join(home, '.local', 'bin')
   const variables = {NATS_RELEASES: url, PATH: `${folder}:${process.env.PATH}`, ...env}
-  const run = () => startProgram('sh', [join(ROOT, 'install.sh')], {home, env: variables}).whole()
+  const run = () => startProgram('sh', [join(ROOT, 'install.sh'), ...args], {home, env: variables}).whole()
   return {...(await run()), run, folder, path: join(folder, 'nats')}
 }
 
 test('install.sh installs the newest release in a folder of PATH, and says how to undo this', async () => {
-  const {stdout, stderr, code, run, folder, path} = await install(await serveReleases())
+  const {stdout, stderr, code, path} = await install(await serveReleases())
   expect({stdout, stderr, code}).toEqual({
     stdout: `Installed nats 1.1.0 as ${path}. To undo this: rm '${path}'\n`,
     stderr: '',
     code: 0,
   })
   expect(execFileSync(path, ['--version'], {encoding: 'utf8'})).toMatch(/^v\d/)
+})
 
-  writeFileSync(path, 'an earlier program')
-  const again = await run()
-  expect(again.stdout).toBe(`Installed nats 1.1.0 as ${path}. To undo this: mv '${path}.old' '${path}'\n`)
-  expect(readFileSync(`${path}.old`, 'utf8')).toBe('an earlier program')
-  expect(readdirSync(folder)).toEqual(['nats', 'nats.old'])
+test('install.sh keeps every other program that has its name, and replaces only its own', async () => {
+  const {run, folder, path} = await install(await serveReleases())
+  writeFileSync(path, 'the Go client')
+  expect((await run()).stdout).toBe(
+    `Installed nats 1.1.0 as ${path}. To undo this: mv '${path}.old' '${path}'\n` +
+      `The program that had this name is now ${path}.old. To use both: mv -i '${path}.old' '${path}-go'\n`,
+  )
+
+  const replaced = `Installed nats 1.1.0 as ${path}, in place of the earlier installation.\n`
+  expect((await run()).stdout).toBe(replaced)
+  writeFileSync(path, `\0another version of this program, which contains ${KEPT}\0`)
+  expect((await run()).stdout).toBe(replaced)
+
+  writeFileSync(path, 'a newer Go client')
+  await run()
+  rmSync(path)
+  symlinkSync('missing', path)
+  await run()
+
+  expect(readdirSync(folder)).toEqual(['nats', 'nats.old', 'nats.old.2', 'nats.old.3'])
+  expect(readFileSync(path, 'utf8')).toBe(PROGRAM)
+  expect(readFileSync(`${path}.old`, 'utf8')).toBe('the Go client')
+  expect(readFileSync(`${path}.old.2`, 'utf8')).toBe('a newer Go client')
+  expect(readlinkSync(`${path}.old.3`)).toBe('missing')
+})
+
+test.each(['latest', ''])('install.sh installs the newest release for NATS_VERSION=%s', async (version) => {
+  const {stdout} = await install(await serveReleases(), {NATS_VERSION: version})
+  expect(stdout).toContain('Installed nats 1.1.0 ')
+})
+
+test.each([[['1.0.0']], [['--dir', 'bin']], [['--help', '-x']], [['']]])('install.sh refuses %j', async (args) => {
+  const {stdout, stderr, code, path} = await install(await serveReleases(), {}, args)
+  expect(stderr).toMatch(/^install\.sh: unknown argument: .*\n\nUsage: /)
+  expect({stdout, code, exists: existsSync(path)}).toEqual({stdout: '', code: 2, exists: false})
+})
+
+test('install.sh --help lists the variables, and installs nothing', async () => {
+  const {stdout, stderr, code, path} = await install(await serveReleases(), {}, ['--help'])
+  expect(stdout).toMatch(/^Usage: .*NATS_INSTALL_DIR/s)
+  expect({stderr, code, exists: existsSync(path)}).toEqual({stderr: '', code: 0, exists: false})
 })
 
 test('install.sh installs a given version in a given folder', async () => {
@@ -75,6 +122,7 @@ test('install.sh installs a given version in a given folder', async () => {
 test.each([
   ['a damaged download', {damaged: true}, {}, /damaged: its SHA-256 checksum is \w{64} instead of \w{64}\n$/],
   ['another checksum than expected', {}, {NATS_SHA256: 'abc'}, /damaged: .* instead of abc\n$/],
+  ['a folder that cannot be created', {}, {NATS_INSTALL_DIR: '/dev/null/bin'}, /cannot write to .* NATS_INSTALL_DIR\n/],
   ['a missing release', {}, {NATS_VERSION: '9.9.9'}, /cannot download http.*\/download\/v9\.9\.9\/SHA256SUMS\n$/],
 ])('install.sh installs nothing after %s', async (_, options, env, message) => {
   const {stdout, stderr, code, path} = await install(await serveReleases(options), env)
