@@ -4,11 +4,18 @@
 FROM debian:trixie-slim
 ARG TARGETARCH
 COPY nats_*_${TARGETARCH}.deb /tmp/
+# Group 0 may write to the home folder, because that is the group of a container that runs with another user ID.
 RUN apt-get update && \
     apt-get install --yes --no-install-recommends ca-certificates jq /tmp/nats_*.deb && \
     rm -rf /var/lib/apt/lists/* /tmp/nats_*.deb && \
-    useradd --create-home --uid 1000 --shell /bin/bash nats
+    useradd --create-home --uid 1000 --shell /bin/bash nats && \
+    chgrp 0 /home/nats && \
+    chmod 770 /home/nats
+# In place of nats-box, the Helm chart of NATS links its contexts into XDG_CONFIG_HOME, and then calls /entrypoint.sh.
+RUN printf '#!/bin/sh\nexec "${@:-bash}"\n' > /entrypoint.sh && chmod 755 /entrypoint.sh
+ENV HOME=/home/nats XDG_CONFIG_HOME=/home/nats/.config
 # Kubernetes accepts only a number for `runAsNonRoot`.
 USER 1000
 WORKDIR /home/nats
+ENTRYPOINT ["/entrypoint.sh"]
 CMD ["bash"]
