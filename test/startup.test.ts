@@ -11,12 +11,13 @@ const {createStream, api} = await connectTo(url)
 await createStream('ORDERS')
 await api('CONSUMER.CREATE.ORDERS.C', {stream_name: 'ORDERS', config: {name: 'C', durable_name: 'C'}})
 
-/** The modules of Node that a command loads. */
+/** The modules of Node that a command loads, without those that Node itself needs to start. */
 async function modulesOf(line: string): Promise<string[]> {
   const folder = temporaryFolder()
   const [list, preload] = [join(folder, 'list'), join(folder, 'preload.cjs')]
-  const names = "process.moduleLoadList.map((name) => name.replace(/^NativeModule /, '')).join('\\n')"
-  writeFileSync(preload, `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(list)}, ${names}))`)
+  const names = "process.moduleLoadList.slice(known).map((name) => name.replace(/^NativeModule /, '')).join('\\n')"
+  const write = `require('fs').writeFileSync(${JSON.stringify(list)}, ${names})`
+  writeFileSync(preload, `const known = process.moduleLoadList.length; process.on('exit', () => ${write})`)
   const {code, stderr} = await nats(line, {env: {NODE_OPTIONS: `--require=${preload}`}})
   expect(code, stderr).toBe(0)
   return readFileSync(list, 'utf8').split('\n')
@@ -55,7 +56,7 @@ describe('the Node modules that a command loads', () => {
     'exclude the slow ones for help and if it only reads files: %s',
     async (line) => {
       const modules = await modulesOf(line)
-      expect(modules).toContain('fs')
+      expect(modules).toContain('zlib')
       expect(slowOf(modules)).toEqual([])
     },
   )

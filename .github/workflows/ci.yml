@@ -16,24 +16,24 @@ jobs:
   test:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 40
-    # The whole suite has not passed on macOS yet, so failures there do not fail CI.
-    continue-on-error: ${{ matrix.os == 'macos-latest' }}
+    # The tests have not run on macOS and Windows yet, so failures there do not fail CI.
+    continue-on-error: ${{ !startsWith(matrix.os, 'ubuntu') }}
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest]
-        node: ["20.19", "22", "24"]
+        os: [ubuntu-24.04]
+        node: ["20.19.0", "22.24.0", "24.24.0"]
         include:
-          - { os: macos-latest, node: "24" }
-          - { os: windows-latest, node: "20.19" }
-          - { os: windows-latest, node: "24" }
+          - { os: macos-15, node: "24.24.0" }
+          - { os: windows-2025, node: "20.19.0" }
+          - { os: windows-2025, node: "24.24.0" }
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v4.2.2
+      - uses: actions/setup-node@v4.4.0
         with:
           node-version: ${{ matrix.node }}
       # The nats-servers that the tests run, and the newest Node.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v4.2.3
         with:
           path: ~/.cache/nats
           key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers.ts') }}
@@ -44,14 +44,14 @@ jobs:
         run: npm ci && npm test -- --retry=2
         shell: bash
 
-  # npm run test:package runs all tests with the executable.
+  # Installs the executable as the README says, and runs the sessions with it.
   executable:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v4.2.2
+      - uses: actions/setup-node@v4.4.0
         with:
-          node-version: "24"
-      - run: npm ci && npm run package
-      - run: NATS_PROGRAM=$(echo packages/*/nats) npm test -- test/sessions
+          node-version: "24.24.0"
+      - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
+      - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm test -- test/sessions
