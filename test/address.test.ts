@@ -1,0 +1,44 @@
+import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
+import {join, relative} from 'node:path'
+import {expect, test} from 'vitest'
+import {BUILD, ROOT} from './support/build.ts'
+import {startProgram} from './support/cli.ts'
+import {temporaryFolder} from './support/lifetime.ts'
+
+/** Stands for the owner of the repository until it has a public address. */
+const PLACEHOLDER = /\b_OWNER_\b/
+const INSTALL_PAGE = join(ROOT, 'docs', 'install.md')
+
+const hasPlaceholder = (path: string) => PLACEHOLDER.test(readFileSync(path, 'utf8'))
+const isPublic = !hasPlaceholder(join(ROOT, 'package.json'))
+
+function listFiles(folder: string): string[] {
+  const paths = readdirSync(folder, {recursive: true, encoding: 'utf8'}).map((name) => join(folder, name))
+  return paths.filter((path) => statSync(path).isFile())
+}
+
+test('help, messages, man pages and other pages do not contain the placeholder for the address', () => {
+  const pages = readdirSync(ROOT).filter((name) => name.endsWith('.md') || name === 'action.yml')
+  const folders = [BUILD, join(ROOT, 'docs'), join(ROOT, 'man')]
+  const files = [...pages.map((name) => join(ROOT, name)), ...folders.flatMap(listFiles)]
+  const found = files.filter((path) => path !== INSTALL_PAGE && hasPlaceholder(path))
+  expect(found.map((path) => relative(ROOT, path))).toEqual([])
+})
+
+test('only the section about releases contains the placeholder', () => {
+  const sections = readFileSync(INSTALL_PAGE, 'utf8').split(/^(?=## )/m)
+  const headings = sections.filter((section) => PLACEHOLDER.test(section)).map((section) => section.split('\n')[0])
+  expect(headings).toEqual(isPublic ? [] : ['## From a release'])
+})
+
+test.skipIf(isPublic)('install.sh names another way to install while there are no releases', async () => {
+  // This curl keeps the test off the network.
+  const folder = temporaryFolder()
+  writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 1\n', {mode: 0o755})
+  const env = {PATH: `${folder}:${process.env.PATH}`}
+  expect(await startProgram('sh', [join(ROOT, 'install.sh')], {env}).whole()).toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: 'install.sh: there are no public releases yet. In a clone, run: npm ci && npm run install:executable\n',
+  })
+})
