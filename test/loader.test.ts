@@ -58,7 +58,9 @@ describe('the code cache', () => {
   })
 
   test('only costs time if it cannot be written', async () => {
-    expect(await contextLs('/proc/no/such/place')).toMatchObject(DONE)
+    // With this path in NODE_COMPILE_CACHE, Node 22 itself never starts.
+    const env = {XDG_CACHE_HOME: '/proc/no/such/place', NODE_COMPILE_CACHE: undefined}
+    expect(await nats('context ls', {env})).toMatchObject(DONE)
   })
 
   test('deletes only its own old files', async () => {

@@ -56,7 +56,7 @@ describe('the Node modules that a command loads', () => {
     'exclude the slow ones for help and if it only reads files: %s',
     async (line) => {
       const modules = await modulesOf(line)
-      expect(modules).toContain('zlib')
+      expect(modules).toContain('vm')
       expect(slowOf(modules)).toEqual([])
     },
   )

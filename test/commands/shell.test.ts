@@ -338,7 +338,8 @@ describe('in a terminal', () => {
     await type('kv put CONFIG theme light\r', /light[\s\S]*prod> $/)
     await type('context add x --server nats://a --password hidden\r', /prod> $/)
     await type('\u0012', /History/)
-    await type('get', /kv get CONFIG theme/)
+    // The prompt ignores Enter until it shows the result of the search.
+    await type('get', /History get\s+\S+ kv get CONFIG theme/)
     await type('\r', /prod> kv get CONFIG theme --raw/)
     await type('\r', /light[\s\S]*prod> $/)
     await type('\u001b[A', /theme --raw$/)

@@ -115,7 +115,7 @@ export class TerminalInput extends Readable {
   }
 }
 
-/** Since Node 22, and in Bun, destroying a stream closes descriptor 0 despite `autoClose`. The next command needs it. */
+/** Since Node 22, and in Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command needs it. */
 const WITHOUT_CLOSING = {read, close: (_fd: number, done: () => void) => done()}
 
 /** A new stream for stdin, because one that was closed or read to its end cannot be reused. */
