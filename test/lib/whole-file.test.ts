@@ -57,7 +57,7 @@ describe('a full disk leaves no incomplete file', async () => {
 
   test('of the code cache, and the command succeeds', async () => {
     const folder = temporaryFolder()
-    const env = {NODE_COMPILE_CACHE: folder}
+    const env = {XDG_CACHE_HOME: folder, NODE_COMPILE_CACHE: undefined}
     const {stdout, stderr, code} = await nats.shell('ulimit -f 1; nats context ls', {env})
     expect({stdout, stderr, code}).toEqual({stdout: 'No known contexts\n', stderr: '', code: 0})
     expect(filesBelow(folder)).toEqual([])
