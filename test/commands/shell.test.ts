@@ -60,6 +60,17 @@ describe('a script', () => {
     expect({stdout, code}).toEqual({stdout: 'DARKdark', code: 0})
   })
 
+  test.each([
+    ['a pipe', 'echo hi | nats shell -f lines'],
+    ['a file', 'echo hi > input; nats shell -f lines < input'],
+  ])('keeps stdin open after a command has read it: %s', async (_, line) => {
+    const cwd = temporaryFolder()
+    writeFileSync(join(cwd, 'lines'), 'pub a\npub b\n!cat\npub c\n')
+    const {stderr, code} = await server.nats.shell(line, {cwd})
+    expect(code, stderr).toBe(0)
+    expect(stderr.match(/(?<=Published )\d+/g)).toEqual(['3', '0', '0'])
+  })
+
   test('runs benchmarks in their own process, and commands without the input of the script', async () => {
     const {stdout, code} = await script(
       'bench pub b --msgs 10 --clients 2 --json\nkv put CONFIG empty\nkv get CONFIG theme --raw',
@@ -327,7 +338,8 @@ describe('in a terminal', () => {
     await type('kv put CONFIG theme light\r', /light[\s\S]*prod> $/)
     await type('context add x --server nats://a --password hidden\r', /prod> $/)
     await type('\u0012', /History/)
-    await type('get', /kv get CONFIG theme/)
+    // The prompt ignores Enter until it shows the result of the search.
+    await type('get', /History get\s+\S+ kv get CONFIG theme/)
     await type('\r', /prod> kv get CONFIG theme --raw/)
     await type('\r', /light[\s\S]*prod> $/)
     await type('\u001b[A', /theme --raw$/)
