@@ -19,6 +19,7 @@
 //     shapes/          the JSON that each command prints
 //   commands         a link to the commands of the build that main.cjs belongs to, for oclif's tools
 //   THIRD-PARTY.txt  the licences of the bundled packages
+//   bundled.json     their names and versions, for the bill of materials
 //
 // and writes man/, the man pages of that build.
 //
@@ -30,7 +31,7 @@ import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
 import {describeCommands} from './describe.mjs'
-import {collectLicences} from './licences.mjs'
+import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
 
 const root = join(import.meta.dirname, '..')
@@ -81,8 +82,8 @@ async function stage() {
   const hash = createHash('sha256').update(main.text)
   for (const [path, text] of [...files, ...descriptions]) hash.update(`${path}\0${text}\0`)
   const id = hash.digest('hex').slice(0, 16)
-  const licences = await collectLicences({inputs: {...split.metafile.inputs, ...help.inputs, ...main.inputs}}, root)
-  return {id, main: main.text.replaceAll(ID_PLACEHOLDER, id), licences}
+  const packages = await findBundledPackages({...split.metafile.inputs, ...help.inputs, ...main.inputs}, root)
+  return {id, main: main.text.replaceAll(ID_PLACEHOLDER, id), packages}
 }
 
 async function writeAll(files) {
@@ -114,13 +115,14 @@ async function put(name, text) {
  * Makes a build the current one by renaming main.cjs. A command that starts at that moment uses either the old or the
  * new build. The old one is kept for a day, because running commands load files from it.
  */
-async function install({id, main, licences}) {
+async function install({id, main, packages}) {
   await mkdir(dist, {recursive: true})
   await rename(staging, join(dist, id)).catch((error) => {
     // The same build may exist already.
     if (!['ENOTEMPTY', 'EEXIST'].includes(error.code)) throw error
   })
-  await put('THIRD-PARTY.txt', licences)
+  await put('THIRD-PARTY.txt', renderLicences(packages))
+  await put('bundled.json', JSON.stringify(packages, ['name', 'version', 'license']))
   // npm reads this file and publishes only the current build.
   await put('.npmignore', `/*\n!/main.cjs\n!/THIRD-PARTY.txt\n!/${id}\n`)
   await put('main.cjs', main)
@@ -144,7 +146,7 @@ async function link(id) {
 
 /** Removes builds replaced more than a day ago. */
 async function prune(id) {
-  const current = ['main.cjs', 'THIRD-PARTY.txt', '.npmignore', 'commands', id]
+  const current = ['main.cjs', 'THIRD-PARTY.txt', 'bundled.json', '.npmignore', 'commands', id]
   for (const name of (await readdir(dist)).filter((name) => !current.includes(name))) {
     const {mtimeMs} = await lstat(join(dist, name))
     if (Date.now() - mtimeMs > DAY_MS) await rm(join(dist, name), {recursive: true, force: true})

@@ -6,6 +6,8 @@ import {gzipSync} from 'node:zlib'
 /** The paths of installed files in the Debian package. */
 const PLACES = {
   nats: 'usr/bin/nats',
+  // Scanners of images look for it. Slim images omit /usr/share/doc.
+  'nats.cdx.json': 'usr/share/nats/nats.cdx.json',
   'completions/nats.bash': 'usr/share/bash-completion/completions/nats',
   'completions/_nats': 'usr/share/zsh/vendor-completions/_nats',
   'completions/nats.fish': 'usr/share/fish/vendor_completions.d/nats.fish',
@@ -34,6 +36,8 @@ export async function makeDebianPackage({folder, version, date, author, output})
   const architecture = run('dpkg', ['--print-architecture'])
   const {DEBFULLNAME, DEBEMAIL} = process.env
   const maintainer = DEBFULLNAME && DEBEMAIL ? `${DEBFULLNAME} <${DEBEMAIL}>` : author
+  // For dpkg, only a tilde sorts a prerelease before its release. GitHub would remove it from the name of the file.
+  const debianVersion = version.replaceAll('-', '~')
   const root = join(output, 'debian')
   const put = async (path, content) => {
     await mkdir(dirname(join(root, path)), {recursive: true})
@@ -47,7 +51,7 @@ export async function makeDebianPackage({folder, version, date, author, output})
   await chmod(join(root, PLACES.nats), 0o755)
   for (const page of await readdir(join(folder, 'man')))
     await put(`usr/share/man/man1/${page}.gz`, gzipSync(await readFile(join(folder, 'man', page)), {level: 9}))
-  const changes = `nats (${version}) unstable; urgency=medium\n\n  * Release ${version}.\n\n -- ${maintainer}  ${date.toUTCString().replace('GMT', '+0000')}\n`
+  const changes = `nats (${debianVersion}) unstable; urgency=medium\n\n  * Release ${version}.\n\n -- ${maintainer}  ${date.toUTCString().replace('GMT', '+0000')}\n`
   await put('usr/share/doc/nats/changelog.gz', gzipSync(changes, {level: 9}))
   await put('usr/share/doc/nats/copyright', COPYRIGHT)
   await put(
@@ -55,8 +59,11 @@ export async function makeDebianPackage({folder, version, date, author, output})
     gzipSync(await readFile(join(folder, 'THIRD-PARTY.txt')), {level: 9}),
   )
   await put('usr/share/lintian/overrides/nats', OVERRIDES)
-  await put('DEBIAN/control', control({version, architecture, maintainer, depends: await libraries(root)}))
-  run('dpkg-deb', ['--root-owner-group', '--build', root, output])
+  await put(
+    'DEBIAN/control',
+    control({version: debianVersion, architecture, maintainer, depends: await libraries(root)}),
+  )
+  run('dpkg-deb', ['--root-owner-group', '--build', root, join(output, `nats_${version}_${architecture}.deb`)])
   await rm(root, {recursive: true})
 }
 

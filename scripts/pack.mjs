@@ -1,7 +1,7 @@
 import {cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {npm} from './npm.mjs'
+import {pack} from './npm.mjs'
 
 const root = join(import.meta.dirname, '..')
 
@@ -14,12 +14,11 @@ const root = join(import.meta.dirname, '..')
 export function packNpm(destination) {
   const folder = mkdtempSync(join(tmpdir(), 'nats-pack-'))
   try {
-    const [{files}] = JSON.parse(npm(['pack', '--dry-run', '--json', '--ignore-scripts'], root))
+    const {files} = pack(['--dry-run', '--ignore-scripts'], root)
     for (const {path} of files) cpSync(join(root, path), join(folder, path))
     const {scripts, ...published} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
-    const [packed] = JSON.parse(npm(['pack', '--json', '--pack-destination', destination], folder))
-    return packed
+    return pack(['--pack-destination', destination], folder)
   } finally {
     rmSync(folder, {recursive: true, force: true})
   }

@@ -26,7 +26,8 @@ const COMMANDS = [
 
 const [recorder, folder] = process.argv.slice(2)
 mkdirSync(folder)
-const env = {...process.env, HOME: dirname(recorder), XDG_CONFIG_HOME: '', XDG_CACHE_HOME: ''}
+const home = dirname(recorder)
+const env = {...process.env, HOME: home, USERPROFILE: home, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: ''}
 for (const [index, command] of COMMANDS.entries())
   execFileSync(recorder, command.split(' '), {
     env: {...env, BUN_AOT_ORDER_OUT: join(folder, `${index}.order`)},

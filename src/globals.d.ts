@@ -5,7 +5,7 @@ declare const VERSION: string
 declare const BUILD_ID: string
 
 /** The runtime in the executable, or '' in the npm package. Inserted by the build scripts. */
-declare const EXECUTABLE: '' | 'bun' | 'node'
+declare const EXECUTABLE: '' | 'bun'
 
 interface ImportMeta {
   /** Bun: the modules that match a pattern, each with a function that loads it. */

@@ -153,7 +153,5 @@ export function load(name: string): unknown {
 
 /** Reads a file of the build, such as `index.json`. */
 export function readBuildFile(name: string): string {
-  if (!EXECUTABLE) return readFileSync(`${BUILD}/${name}`, 'utf8')
-  const {getAsset} = require('node:sea') as typeof import('node:sea')
-  return getAsset(name, 'utf8')
+  return readFileSync(`${BUILD}/${name}`, 'utf8')
 }

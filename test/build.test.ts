@@ -13,6 +13,7 @@ import {
 import {basename, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 import {describe, expect, test} from 'vitest'
+import {pack} from '../scripts/npm.mjs'
 import {ROOT} from './support/build.ts'
 import {nats} from './support/cli.ts'
 import {connectTo} from './support/client.ts'
@@ -79,8 +80,7 @@ describe('a build', {timeout: 900_000}, () => {
     expect(existsSync(join(dist, first!, 'index.json'))).toBe(true)
 
     // Only the current build is published.
-    const {stdout} = await execute('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {cwd: root})
-    const files: string[] = JSON.parse(stdout)[0].files.map(({path}: {path: string}) => path)
+    const files = pack(['--dry-run', '--ignore-scripts'], root).files.map(({path}) => path)
     const packed = files.filter((path) => !path.startsWith('man/'))
     const current = builds().find((name) => name !== first)
     expect([...new Set(packed.map((path) => path.split('/').slice(0, 2).join('/')))].sort()).toEqual(

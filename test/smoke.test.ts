@@ -19,7 +19,7 @@ async function mainPath(url: string, installation: {node?: string; bin?: string}
   const options = {...installation, home: temporaryFolder()}
 
   const version = await nats('--version', options)
-  expect(version).toMatchObject({code: 0, stderr: '', stdout: expect.stringMatching(/^v\d+\.\d+\.\d+\n$/)})
+  expect(version).toMatchObject({code: 0, stderr: '', stdout: expect.stringMatching(/^v\d+\.\d+\.\d+(-\S+)?\n$/)})
 
   const saved = await nats(['context', 'add', 'here', '--server', url, '--description', 'smoke', '--select'], options)
   expect(saved.code).toBe(0)

@@ -31,14 +31,9 @@ export async function startHere(options: CrewOptions, events: CrewEvents): Promi
   return startAll(parts.map((part) => ThreadCrew.start({...options, members: part}, events)))
 }
 
-/**
- * The code of the threads is next to the chunk of this file. Executables contain it: Bun's at its original path, Node's
- * as text.
- */
+/** The code of the threads is next to the chunk of this file. The executable contains it at its original path. */
 function startThread(workerData: CrewOptions): Worker {
   if (EXECUTABLE === 'bun') return new Worker('./lib/bench/thread.ts', {workerData})
-  const {getAsset, isSea} = process.getBuiltinModule('node:sea')
-  if (isSea()) return new Worker(getAsset('thread', 'utf8'), {eval: true, workerData})
   return new Worker(join(__dirname, '..', 'thread.cjs'), {workerData})
 }
 

@@ -1,0 +1,45 @@
+import {execFileSync} from 'node:child_process'
+import {mkdtempSync, readdirSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {fetchBun} from './bun.mjs'
+import {PROGRAM} from './system.mjs'
+
+const root = join(import.meta.dirname, '..')
+const run = (command, ...args) => execFileSync(command, args, {cwd: root, stdio: ['ignore', 'pipe', 'pipe']})
+const runNats = (...args) => run(process.execPath, join(root, 'bin', 'nats.js'), ...args)
+
+/** Compiles the current build into an executable for this machine. */
+export function compile(output, ...options) {
+  run(fetchBun(), join(root, 'scripts', 'executable.mjs'), output, ...options)
+}
+
+/** Whether a nats-server is installed or can be downloaded. */
+export function canStartServer() {
+  try {
+    runNats('server', 'exec', '--install', '--', process.execPath, '--version')
+    return true
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Compiles twice: the first executable records which functions short commands call on a temporary server, and the
+ * second has them in one place. This saves a tenth of the start.
+ */
+export function compileOptimized(output) {
+  const folder = mkdtempSync(join(tmpdir(), 'nats-records-'))
+  const recorder = join(folder, PROGRAM)
+  const records = join(folder, 'records')
+  try {
+    compile(recorder, '--record')
+    const record = [process.execPath, join(root, 'scripts', 'record-start.mjs'), recorder, records]
+    runNats('server', 'exec', '--jetstream', '--install', '--', ...record)
+
+    const files = readdirSync(records).sort()
+    compile(output, ...files.map((name) => join(records, name)))
+  } finally {
+    rmSync(folder, {recursive: true, force: true})
+  }
+}
