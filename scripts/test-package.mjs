@@ -12,7 +12,7 @@ const release = readFileSync('/etc/os-release', 'utf8')
 const suite = release.match(/^VERSION_CODENAME=(\w+)/m)[1]
 /** Ubuntu has jq in another component than Debian. */
 const components = /^ID=ubuntu$/m.test(release) ? 'main,universe' : 'main'
-const [, installation] = readFileSync(join(project, 'Dockerfile'), 'utf8').match(/^RUN ((?:.*\\\n)*.*)/m)
+const steps = readFileSync(join(project, 'Dockerfile'), 'utf8').matchAll(/^RUN ((?:.*\\\n)*.*)/gm)
 const run = (command, ...args) => execFileSync(command, args, {cwd: project, stdio: 'inherit'})
 
 const folder = readdirSync(packages, {withFileTypes: true}).find((entry) => entry.isDirectory()).name
@@ -24,7 +24,7 @@ chmodSync(root, 0o755)
 try {
   run('debootstrap', '--variant=minbase', `--components=${components}`, suite, root)
   copyFileSync(join(packages, file), join(root, 'tmp', file))
-  run('chroot', root, 'sh', '-c', installation)
+  for (const [, step] of steps) run('chroot', root, 'sh', '-c', step)
   const check = '! command -v node && nats --version && jq --version && test -s /etc/ssl/certs/ca-certificates.crt'
   run('chroot', '--userspec=1000', root, 'sh', '-c', check)
   const nats = [join(project, 'bin', 'nats.js'), 'server', 'install', '--json']

@@ -1,0 +1,21 @@
+// Unpacks the archive that `npm run package` has built for this machine, and runs the main commands with it.
+import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {basename, join} from 'node:path'
+import {extract} from 'tar'
+import {runScript} from '../run-script.mjs'
+import {PROGRAM, TARGET} from '../system.mjs'
+import {nameArchive} from './files.mjs'
+import {tryProgram} from './try-program.mjs'
+
+await runScript(() => {
+  const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
+  const file = join('packages', nameArchive(version, TARGET))
+  const folder = mkdtempSync(join(tmpdir(), 'nats-smoke-'))
+  try {
+    extract({file, cwd: folder, sync: true})
+    tryProgram(join(folder, basename(file, '.tar.gz'), PROGRAM))
+  } finally {
+    rmSync(folder, {recursive: true, force: true, maxRetries: 3})
+  }
+})
