@@ -1,0 +1,67 @@
+// Compiles the executable, and installs a copy of it that does not need this folder.
+import {execFileSync} from 'node:child_process'
+import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join, resolve} from 'node:path'
+import {parseArgs} from 'node:util'
+import {describePath, findDefaultFolder, placeExecutable, prepareFolder} from './install-folder.mjs'
+import {runScript} from './run-script.mjs'
+import {PROGRAM} from './system.mjs'
+
+const USAGE = `Usage: npm run install:executable [-- --dir FOLDER]
+
+  --dir FOLDER  the folder (default: NATS_INSTALL_DIR, or one in PATH, usually ~/.local/bin)`
+
+const root = join(import.meta.dirname, '..')
+
+function exitWithUsage(problem) {
+  console.error(`error: ${problem}\n\n${USAGE}`)
+  process.exit(2)
+}
+
+function readFlags() {
+  // Without `--`, npm takes the flag for a setting of its own.
+  if (process.env.npm_config_dir) exitWithUsage('write -- before --dir')
+  try {
+    return parseArgs({options: {dir: {type: 'string'}, help: {type: 'boolean', short: 'h'}}}).values
+  } catch (error) {
+    return exitWithUsage(error.message)
+  }
+}
+
+async function buildExecutable(output) {
+  // This module needs the dependencies.
+  const {canStartServer, compile, compileOptimized} = await import('./compile.mjs')
+  console.error('Compiling the executable. This takes a minute or two.')
+  execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
+
+  if (canStartServer()) {
+    compileOptimized(output)
+  } else {
+    console.error('No nats-server could be downloaded to optimize the start, which will take a tenth longer.')
+    compile(output)
+  }
+  execFileSync(output, ['--version'])
+}
+
+await runScript(async () => {
+  const {dir, help} = readFlags()
+  if (help) return console.log(USAGE)
+  if (dir === '') exitWithUsage('--dir is empty')
+  if (!existsSync(join(root, 'node_modules'))) throw new Error('the dependencies are missing: run `npm ci` first')
+
+  // npm runs scripts in the root of the project, and has the folder of the user in INIT_CWD.
+  const folder = resolve(process.env.INIT_CWD ?? '', dir || process.env.NATS_INSTALL_DIR || findDefaultFolder())
+  prepareFolder(folder)
+
+  const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const temporary = mkdtempSync(join(tmpdir(), 'nats-executable-'))
+  try {
+    const file = join(temporary, PROGRAM)
+    await buildExecutable(file)
+    console.log(placeExecutable(file, folder, version).join('\n'))
+    console.log(describePath(folder))
+  } finally {
+    rmSync(temporary, {recursive: true, force: true})
+  }
+})
