@@ -32,7 +32,7 @@ function readFlags() {
 async function buildExecutable(output) {
   // This module needs the dependencies.
   const {canStartServer, compile, compileOptimized} = await import('./compile.mjs')
-  console.error('Compiling the executable. This takes a minute or two.')
+  console.error('Compiling the executable. This takes a few minutes.')
   execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
 
   if (canStartServer()) {

@@ -36,7 +36,7 @@ const COMMANDS = [
   ['object cat FILES note.txt', 'a note'],
   ['export', 'ORDERS'],
   ['auth nkey gen user', 'SU'],
-  ['bench pub load --clients 2 --msgs 1000000 --no-progress', 'msgs/sec'],
+  ['bench pub load --clients 2 --msgs 10000 --no-progress', 'msgs/sec'],
 ]
 
 const [program] = process.argv.slice(2)
