@@ -38,7 +38,7 @@ async function buildExecutable(output) {
   if (canStartServer()) {
     compileOptimized(output)
   } else {
-    console.error('No nats-server could be downloaded to optimize the start, which will take a tenth longer.')
+    console.error('No nats-server is available to optimize the executable. It will work, but start a tenth slower.')
     compile(output)
   }
   execFileSync(output, ['--version'])

@@ -65,7 +65,7 @@ beforeAll(async () => {
   await until(async () => (await as('app').json('trace all')).recipients === 4)
 })
 
-const TREE = `Client "NATS CLI Version 0.1.0" cid:N cluster:"C1" server:"N1" version:"V"
+const TREE = `Client "NATS CLI Version ${VERSION}" cid:N cluster:"C1" server:"N1" version:"V"
 --C Client "near" cid:N subject:"all"
 --> Router "N2" rid:N
     Router "N1" rid:N server:"N2" version:"V"
