@@ -1,16 +1,55 @@
-import {readFileSync} from 'node:fs'
-import {join} from 'node:path'
+import {readFileSync, writeFileSync} from 'node:fs'
+import {delimiter, dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
 import {ROOT} from './support/build.ts'
+import {temporaryFolder} from './support/lifetime.ts'
+import {startServer} from './support/server.ts'
+import {installedServer} from './support/servers.ts'
 import {blocksOf} from './support/session.ts'
+import {likeExpected, readSteps} from './support/transcript.ts'
 
-const readPage = (name: string) => readFileSync(join(ROOT, name), 'utf8')
+const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
+const SHOP = join(ROOT, 'scripts', 'demo', 'shop')
 
-test('the README shows how to install, run and test the program', () => {
-  // test/demo.test.ts runs the demo.
-  expect(blocksOf(readPage('README.md')).flat()).toEqual([
-    'npm ci && npm install --global .',
-    'npm ci && npm run demo',
-    'npm ci && npm test',
-  ])
+/** Runs the demo until an order has failed, on one server. Then somebody edits the files. */
+const PREPARATION = `set -e
+  cp '${SHOP}/order.proto' .
+  mkdir nats
+  grep -v replicas '${SHOP}/nats/shop.yaml' > shop.yaml
+  nats apply -f shop.yaml --yes
+  nats dead-letters setup
+  nats pub orders.new -J --send-on newline --encode protobuf --schema order.proto < '${SHOP}/orders.jsonl'
+  SHOP_SERVERS=$NATS_URL node '${SHOP}/billing.mjs'
+  nats server check stream --stream DEAD_LETTERS --msgs-critical 0 --wait 1m
+  sed 's/30d/90d/; s/EUR:/CHF: "1.06", EUR:/' shop.yaml > nats/shop.yaml`
+
+test('the README shows how to try, install and test the program', () => {
+  const {scripts} = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  const names = blocksOf(README).flatMap((lines) =>
+    lines.map((line) => /^npm ci && npm (?:run )?(\S+)/.exec(line)?.[1]),
+  )
+  expect(names).toEqual(['demo', 'install:executable', 'test'])
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(names))
+})
+
+test('the session in the README shows the real output', async () => {
+  const {nats} = await startServer({jetstream: true})
+  const cwd = temporaryFolder()
+  const env = {
+    NATS_SERVER_BIN: (await installedServer('newest'))!,
+    PATH: [dirname(process.execPath), process.env.PATH].join(delimiter),
+  }
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({scripts: {test: 'nats kv get RATES CHF'}}))
+  expect(await nats.shell(PREPARATION, {cwd, env})).toMatchObject({code: 0})
+
+  const [, session] = /```console\n(.*?)\n```/s.exec(README)!
+  const lines = session.replace(/\d{4}-\d\d-\d\d [\d:]{8}/g, '<time>').split('\n')
+  const steps = readSteps(lines.map((line) => `    ${line}`))
+  expect(steps.length).toBeGreaterThan(3)
+
+  for (const {command, output} of steps) {
+    const {stdout, stderr, code} = await nats.shell(command, {cwd, env})
+    expect(likeExpected(output, stdout.split('\n')), command).toEqual(output)
+    expect(code, stderr).toBe(command.startsWith('nats diff') ? 10 : 0)
+  }
 })
