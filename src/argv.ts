@@ -1,6 +1,7 @@
 import {UsageError} from './lib/errors.ts'
 import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag, words} from './lib/flag-words.ts'
 import {quote} from './lib/secrets.ts'
+import {suggestCommands} from './suggest.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -160,20 +161,20 @@ const continuesSecret = ({lastFlag = '', rest: [word = '']}: Start) =>
 /** Not a global flag: every command declares it. */
 const JSON_FLAG = {name: 'json', type: 'boolean'} as const
 
-const isJson = (word: string) => word === '--json' || word === '-j'
+export const isJson = (word: string) => word === '--json' || word === '-j'
 
 /** Ignores inherited properties such as `constructor`. */
 export function own<T>(table: Record<string, T>, name: string): T | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function unknownCommand(word: string, {node: {children, names}, id, lastFlag = ''}: Start): UsageError {
+function unknownCommand(word: string, {node, id, lastFlag = ''}: Start): UsageError {
   // The word may be part of a secret that contains a space, and must not be printed.
   const secret = isSecretFlag(lastFlag)
   const prefix = id ? `${words(id)} ` : ''
-  const near = nearest(word, [...Object.keys(children), ...Object.keys(names)])
+  const suggestions = suggestCommands(word, node).map((command) => `nats ${prefix}${command}`)
   const other = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
-  const hint = near ? `did you mean: nats ${prefix}${near}?` : other
+  const hint = suggestions.length > 0 ? `did you mean: ${suggestions.join(' or ')}?` : other
   return new UsageError(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
 }
 

@@ -50,7 +50,7 @@ type Section = {title: string; lines: string[]}
 /** The commands and topics in `nats --help`, common ones first. */
 const GROUPS = {
   Messages: ['publish', 'subscribe', 'request', 'reply', 'service'],
-  JetStream: ['stream', 'consumer', 'kv', 'object', 'counter', 'export', 'diff', 'apply'],
+  JetStream: ['stream', 'consumer', 'kv', 'object', 'counter', 'dead-letters', 'export', 'diff', 'apply'],
   'Connections and accounts': ['context', 'account', 'auth', 'rtt'],
   'Servers and monitoring': ['server', 'top', 'events', 'trace', 'lint', 'audit'],
   Tools: ['browse', 'shell', 'bench', 'latency', 'errors', 'schema', 'cheat', 'completion', 'plugins'],
@@ -73,12 +73,21 @@ export function renderHelp(
   return node.id ? commandHelp(read(id.replaceAll(':', '/'))) : topicHelp(id, node)
 }
 
+const FIRST_STEPS: Row[] = [
+  ['nats server run --jetstream', 'Run a local server'],
+  ['nats help quick-start', 'Try the main commands'],
+  ['nats context add NAME -s URL', 'Save the connection to your own server'],
+  ['nats browse', 'Look at streams, buckets and messages'],
+  ['nats server doctor', 'Diagnose problems on all servers'],
+]
+
 function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
   const all = rows(root, (node) => isCommand(node) || isTopic(node))
   const grouped: string[] = Object.values(GROUPS).flat()
   const groups = {...GROUPS, 'More commands': all.map(([name]) => name).filter((name) => !grouped.includes(name))}
   return page(
     'The NATS command line.',
+    listing('Start here', FIRST_STEPS),
     section('Usage', ['nats COMMAND [flags]']),
     ...Object.entries(groups).map(([title, names]) =>
       listing(

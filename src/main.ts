@@ -1,5 +1,5 @@
 import {load, readBuildFile} from '#loader'
-import {type Index, interpret} from './argv.ts'
+import {type Index, interpret, isJson} from './argv.ts'
 import type {Program, Session} from './lib/command.ts'
 import {describeError, ExitCode} from './lib/errors.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
@@ -34,7 +34,7 @@ const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
 /** Runs a command line. @param session the shell that runs the command, if any @returns the exit code */
 export async function main(argv: string[], session?: Session): Promise<number> {
   try {
-    if (argv.length === 1 && argv[0] === '--version') return showVersion()
+    if (argv.length === 1 && argv[0] === '--version') return showVersion(argv)
     if (argv[0] === '__complete' || argv[0] === '--completion-bash') return await completeLine(argv)
     // Shell profiles use this form of the Go client.
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
@@ -44,7 +44,7 @@ export async function main(argv: string[], session?: Session): Promise<number> {
     if ('id' in request) await warnOfHiddenPlugin(request.id)
     switch (request.kind) {
       case 'version':
-        return showVersion()
+        return showVersion(argv)
       case 'run': {
         if (session && SEPARATE.test(request.id)) return await session.runApart(argv)
         const {default: command} = (await load(`commands/${request.id.replaceAll(':', '/')}`)) as {default: Command}
@@ -67,7 +67,8 @@ export async function main(argv: string[], session?: Session): Promise<number> {
         const {runPlugin} = (await load('plugins')) as Plugins
         const code = await runPlugin(request.argv, request.leading, index.root)
         if (code !== undefined) return code
-        if (request.argv.length === 1 && request.argv[0] === 'version') return showVersion()
+        const [name, ...flags] = request.argv
+        if (name === 'version' && flags.every(isJson)) return showVersion(argv)
         throw request.unknown
       }
       case 'guide': {
@@ -126,8 +127,9 @@ async function completeLine(argv: string[]): Promise<number> {
   return ExitCode.Done
 }
 
-function showVersion(): number {
-  write(`v${VERSION}\n`)
+function showVersion(argv: string[]): number {
+  const text = argv.some(isJson) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
+  write(`${text}\n`)
   flush()
   return ExitCode.Done
 }

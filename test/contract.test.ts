@@ -1,9 +1,9 @@
-import {expect, test} from 'vitest'
+import {describe, expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
 import {renderHelp} from '../src/help.ts'
 import {hasSecret, isSecretName} from '../src/lib/secrets.ts'
 import {type Command, commands, examplesOf, globalFlags, index, readBuildFile, typed} from './support/build.ts'
-import {commandClasses, commandWith} from './support/classes.ts'
+import {type CommandClass, commandClasses, commandWith, parseWith, requiredArgs} from './support/classes.ts'
 import {nats} from './support/cli.ts'
 import {flagReads} from './support/flag-reads.ts'
 import {NOWHERE} from './support/nowhere.ts'
@@ -126,4 +126,107 @@ test('help and usage errors need no server, and have the right exit codes', asyn
     expect(
       await offline.fails(`${line} --no-such-flag`, code, "nats: error: unknown flag '--no-such-flag'"),
     ).toMatchObject({stdout: ''})
+})
+
+describe('what users guess from similar commands', () => {
+  /** The commands with a flag that help lists. */
+  const withFlag = (flag: string) =>
+    commandClasses.filter(([name]) => {
+      const declared = commands.find((command) => typed(command) === name)?.flags[flag]
+      return declared && !declared.hidden
+    })
+
+  /** The flags of a command line, or the message of its error. */
+  const parse = (Class: CommandClass, ...words: string[]) =>
+    parseWith(Class, [...requiredArgs(Class), ...words]).then(
+      ({flags}) => flags,
+      (error: Error) => error.message,
+    )
+
+  /** These ask nothing: --force replaces a file or a plugin. */
+  const WITHOUT_QUESTION = [
+    'auth account query',
+    'auth init',
+    'auth nkey gen',
+    'auth nkey seal',
+    'auth nkey unseal',
+    'auth operator backup',
+    'auth user add',
+    'auth user credential',
+    'completion',
+    'plugins register',
+  ]
+  /** These ask, and --force also overrides a refusal. */
+  const WITH_REFUSAL = ['context rm', 'stream cluster peer-remove']
+
+  test.each(['-y', '--yes'])('%s skips every question that --force skips, and overrides no refusal', async (yes) => {
+    expect(withFlag('force').length).toBeGreaterThan(50)
+    for (const [name, Class] of withFlag('force')) {
+      const parsed = await parse(Class, yes)
+      if (WITHOUT_QUESTION.includes(name)) expect(parsed, name).toBe(`unknown flag '${yes}'`)
+      else if (WITH_REFUSAL.includes(name))
+        expect(parsed, name).toEqual({...((await parse(Class)) as object), yes: true})
+      else expect(parsed, name).toMatchObject({force: true})
+    }
+  })
+
+  test.each([
+    ['since', 'from', '2h'],
+    ['from', 'since', '7'],
+    ['count', 'limit', '7'],
+    ['limit', 'count', '7'],
+  ])('--%s can be given as --%s, where that name is free', async (flag, alias, value) => {
+    const classes = withFlag(flag).filter(([, {flags = {}}]) => !(alias in flags))
+    expect(classes.length).toBeGreaterThan(0)
+    for (const [name, Class] of classes) {
+      const expected = await parse(Class, `--${flag}`, value)
+      expect(expected, name).toHaveProperty(flag)
+      expect(await parse(Class, `--${alias}`, value), name).toEqual(expected)
+      expect(await parse(Class, `--${alias}=${value}`), name).toEqual(expected)
+    }
+  })
+
+  test.each([[['rm', 'del', 'delete', 'remove']], [['ls', 'list']]])('%j are the same command', (names) => {
+    expect(
+      wrong(({id, aliases}) => {
+        if (![id, ...aliases].some((name) => names.includes(name.split(':').at(-1) ?? ''))) return false
+        const topic = id.split(':').slice(0, -1)
+        return names.filter((name) => {
+          const request = interpret([...topic, name], index)
+          return request.kind !== 'run' || request.id !== id
+        })
+      }),
+    ).toEqual({})
+  })
+
+  test('every report has --csv, and --watch unless it is about a single moment', () => {
+    const isReport = ({id}: Command) => id.split(':').includes('report')
+    expect(wrong((command) => isReport(command) && ['csv', 'watch'].filter((flag) => !command.flags[flag]))).toEqual({
+      'server report downgrade': ['watch'],
+    })
+  })
+
+  test('every command that deletes has --dry-run, except those that consume messages', () => {
+    const lacking = commands.filter(({impact, flags}) => impact === 'deletes' && !flags['dry-run'])
+    expect(lacking.map(typed)).toEqual(['consumer next', 'consumer sub'])
+  })
+
+  test.each([
+    ['doctor', 'did you mean: nats server doctor?'],
+    ['context use', 'did you mean: nats context select?'],
+    ['kv set', 'did you mean: nats kv put?'],
+    ['streams', 'did you mean: nats stream?'],
+    ['systen', 'did you mean: nats server?'],
+    ['server cpu', 'did you mean: nats server report cpu?'],
+    ['run', 'did you mean: nats bench run or nats plugins run or nats server run?'],
+    ['obx', 'see: nats --help'],
+    ['trafic', 'did you mean: nats trace?'],
+  ])('nats %s gets the hint "%s"', (line, hint) => nats.on(() => NOWHERE).fails(line, 2, `nats: hint: ${hint}`))
+})
+
+test('the help of the program begins with the first steps, and has every command in a group', async () => {
+  const text = String(await renderHelp('', index, readBuildFile, []))
+  expect(text).toMatch(/^.*\n\nStart here\n {2}nats server run .*\n(.+\n)* {2}nats server doctor /)
+  expect(text).toMatch(/\nJetStream\n(.+\n)* {2}dead-letters /)
+  expect(text).not.toContain('More commands')
 })

@@ -62,6 +62,7 @@ const ONLY_PREVIEWED: [line: string, preview: string][] = [
 
 /** Commands that have their tests in other files. */
 const TESTED_ELSEWHERE = [
+  'apply',
   'bench js consume',
   'bench js fetch',
   'bench run',

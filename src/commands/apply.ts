@@ -1,13 +1,13 @@
 import {NatsCommand} from '../lib/command.ts'
-import {CliError, ExitCode} from '../lib/errors.ts'
-import {examples, Flags, repeatable} from '../lib/flags.ts'
+import {CliError, Exit, ExitCode} from '../lib/errors.ts'
+import {confirmation, examples, Flags, repeatable} from '../lib/flags.ts'
 import {isLoss} from '../lib/jetstream/loss/loss.ts'
 import {describeLoss} from '../lib/jetstream/loss/operation.ts'
 import {toJson} from '../lib/json.ts'
 import {applyChanges, type Outcome} from '../lib/manifest/apply.ts'
 import type {Change} from '../lib/manifest/change.ts'
 import {titleOf} from '../lib/manifest/defaults.ts'
-import {contextInUse, manifestFlags, needSet} from '../lib/manifest/flags.ts'
+import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/manifest/flags.ts'
 import {planChanges} from '../lib/manifest/plan.ts'
 import {readManifests} from '../lib/manifest/read.ts'
 import {renderPlan, toRecord} from '../lib/manifest/render.ts'
@@ -27,20 +27,23 @@ export default class Apply extends NatsCommand {
     '-f base.yaml -f prod.yaml --yes',
     '-f nats/ --set team-a --prune --yes',
   )
+  static override args = manifestArgs
   static override flags = {
     ...manifestFlags,
     yes: Flags.boolean({char: 'y', aliases: ['force'], summary: 'Skip the confirmation, except for deleting messages'}),
+    'dry-run': confirmation['dry-run'],
     recreate: Flags.boolean({summary: 'Delete and create again what the server cannot change'}),
     'allow-delete': repeatable('STREAM', 'Skip the confirmation to delete this stream, or messages in it'),
   }
 
   /** `old` and `new` are values of the JetStream API: durations in nanoseconds, sizes in bytes. */
   async run() {
-    const {flags} = await this.parse(Apply)
+    const {flags, raw} = await this.parse(Apply)
+    const paths = listPaths(raw)
     needSet(flags)
-    this.finishChanges()
+    if (!flags['dry-run']) this.finishChanges()
     const context = contextInUse(await this.settings())
-    const wanted = await readManifests(flags.file, {
+    const wanted = await readManifests(paths, {
       account: flags.account,
       context,
       env: process.env,
@@ -50,9 +53,11 @@ export default class Apply extends NatsCommand {
     const planned = await planChanges(api, wanted, {...flags, warn: this.warn})
     if (planned.length === 0) {
       this.log('No changes')
-      return {changes: []}
+      return {changes: [], dry_run: flags['dry-run']}
     }
     this.log(await renderPlan(planned))
+    if (flags['dry-run']) throw new Exit(ExitCode.Different, {changes: planned.map(toRecord), dry_run: true})
+
     const changes = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)
     const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}

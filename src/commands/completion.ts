@@ -2,7 +2,7 @@ import {NatsCommand} from '../lib/command.ts'
 import {install} from '../lib/completion/install.ts'
 import {currentShell, shells} from '../lib/completion/shells.ts'
 import {UsageError} from '../lib/errors.ts'
-import {Args, Flags} from '../lib/flags.ts'
+import {Args, Flags, override} from '../lib/flags.ts'
 
 export default class Completion extends NatsCommand {
   readonly impact = 'writes'
@@ -23,7 +23,7 @@ export default class Completion extends NatsCommand {
   }
   static override flags = {
     install: Flags.boolean({summary: 'Install the script for the shell'}),
-    force: Flags.boolean({char: 'f', summary: 'Replace an existing file with different content'}),
+    force: override('Replace an existing file with different content'),
   }
 
   /** `next` describes the remaining step after `--install`. */

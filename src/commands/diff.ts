@@ -1,7 +1,7 @@
 import {NatsCommand} from '../lib/command.ts'
 import {Exit, ExitCode} from '../lib/errors.ts'
 import {examples, Flags} from '../lib/flags.ts'
-import {contextInUse, manifestFlags, needSet} from '../lib/manifest/flags.ts'
+import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/manifest/flags.ts'
 import {renderMarkdown} from '../lib/manifest/markdown.ts'
 import {planChanges} from '../lib/manifest/plan.ts'
 import {readManifests} from '../lib/manifest/read.ts'
@@ -16,6 +16,7 @@ export default class Diff extends NatsCommand {
     'Shows what `nats apply` would change. The exit code is 0 if nothing would change, and 10 otherwise.'
   static override examples = examples('-f nats/', '-f base.yaml -f prod.yaml', '-f nats/ --format markdown')
   static override contradictions = [{format: ['json' as const]}]
+  static override args = manifestArgs
   static override flags = {
     ...manifestFlags,
     format: Flags.custom<(typeof FORMATS)[number]>({options: [...FORMATS]})({
@@ -27,9 +28,10 @@ export default class Diff extends NatsCommand {
 
   /** `old` and `new` are values of the JetStream API: durations in nanoseconds, sizes in bytes. */
   async run() {
-    const {flags} = await this.parse(Diff)
+    const {flags, raw} = await this.parse(Diff)
+    const paths = listPaths(raw)
     needSet(flags)
-    const wanted = await readManifests(flags.file, {
+    const wanted = await readManifests(paths, {
       account: flags.account,
       context: contextInUse(await this.settings()),
       env: process.env,

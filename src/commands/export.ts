@@ -11,8 +11,7 @@ import {
   readReplaced,
   readWritten,
 } from '../lib/manifest/export-replaced.ts'
-import {readStored} from '../lib/manifest/stored.ts'
-import {counted} from '../lib/output/human.ts'
+import {describeStored, readStored} from '../lib/manifest/stored.ts'
 import {isInputTerminal} from '../lib/output/terminal.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const
@@ -67,7 +66,7 @@ export default class Export extends NatsCommand {
 
     if (isFolder) makeFolder(output)
     for (const [path, text] of texts) replaceFile(path, text, 0o644)
-    this.notice(`Wrote ${counted(found.length, 'stream')} to ${output}`)
+    this.notice(`Wrote ${describeStored(found)} to ${output}`)
     if (isFolder && !args.names) this.warnOfOtherFiles(output, [...files.keys()])
     return whole.content
   }

@@ -1,5 +1,6 @@
 import {type Node, own} from '../argv.ts'
 import type {Arg, Command, Flag} from '../help.ts'
+import {flagTableWithAliases} from '../lib/flag-aliases.ts'
 import {flagTable, flagWord} from '../lib/flag-words.ts'
 
 /** Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans. */
@@ -72,7 +73,7 @@ export function readLine(words: string[], root: Node, help: (name: string) => un
         if (!node.id) continue
         command = help(node.id.replaceAll(':', '/')) as Command
         flags = {...command.flags, ...globalFlags}
-        table = flagTable(flags)
+        table = flagTableWithAliases(flags)
       } else if (node !== root || word !== 'help') {
         const arg = argument()
         if (arg) give(arg.name, word)

@@ -12,6 +12,7 @@ import {Connections, type Pool} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
 import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './errors.ts'
+import {replaceAliases} from './flag-aliases.ts'
 import {globalFlags} from './flags.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
@@ -154,6 +155,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const known = {...globalFlags, ...options.flags}
     // oclif would read a missing argument from stdin, which may belong to the command or to a surrounding shell loop.
     for (const arg of Object.values(options.args ?? {})) (arg as {ignoreStdin?: boolean}).ignoreStdin = true
+    this.argv = replaceAliases(this.argv, known)
     try {
       const parsed = await super.parse(acceptWords(options))
       assignWords(options.args, parsed)

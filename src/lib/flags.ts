@@ -119,7 +119,16 @@ export const header = string({
   summary: 'Header to send; can be given more than once',
 })
 
-export const force = boolean({char: 'f', summary: 'Skip the confirmation'})
+/** Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes (flag-aliases.ts). */
+const onlySkipsQuestion = {onlySkipsQuestion: true}
+
+export const force = boolean({...onlySkipsQuestion, char: 'f', summary: 'Skip the confirmation'})
+
+/** A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for it. */
+export const override = (summary: string) => boolean({char: 'f', summary})
+
+/** For a command that asks, and whose --force also overrides a refusal. */
+export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
 
 /** The flag `--all` of stream commands that offer no list of streams. The Go client accepts it, too. */
 export const ignoredAll = boolean({
@@ -136,7 +145,7 @@ export const confirmation = {
 
 /** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
 export const lossFlags = {
-  force: boolean({char: 'f', summary: 'Skip the confirmation if this deletes messages'}),
+  force: {...force, summary: 'Skip the confirmation if this deletes messages'},
   'dry-run': boolean({summary: 'Show what this would delete, and change nothing; the exit code is 10'}),
 }
 

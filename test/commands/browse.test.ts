@@ -59,8 +59,8 @@ async function openMessage(viewer: Viewer, stream: string): Promise<void> {
 describe('browse', () => {
   test('shows the consumer that blocks a work queue first, with its severity', async () => {
     const viewer = browse({cols: 100})
-    await viewer.sees(/Streams {2}51, by problem[\s\S]*❯ ORDERS .*!! NEW has 5 unacknowledged messages/)
-    await viewer.sees(/CRITICAL: NEW has 5 unacknowledged messages, as many as it may: nothing more is delivered\n/)
+    await viewer.sees(/Streams {2}51, by problem[\s\S]*❯ ORDERS .*!! NEW is blocked: max ack pending/)
+    await viewer.sees(/CRITICAL: NEW is blocked: max ack pending \(5\) reached\n/)
     expect(viewer.running.stdout()).toMatch(/\u001b\[31m.*ORDERS/)
     viewer.press('return')
     await viewer.sees(/> ORDERS {2}\[Consumers\][\s\S]*❯ NEW +60 /)

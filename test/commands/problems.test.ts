@@ -18,7 +18,7 @@ let app: string
 
 /** For each problem: a command that shows it, the check that finds it, its severity, stream, consumer and text. */
 const PROBLEMS = [
-  ['consumer info WORK W', 'blocked', 'critical', 'WORK', 'W', 'has 5 unacknowledged messages, as many as it may'],
+  ['consumer info WORK W', 'blocked', 'critical', 'WORK', 'W', 'is blocked: max ack pending (5) reached'],
   ['consumer info TASKS P', 'paused', 'warning', 'TASKS', 'P', 'is paused until 20'],
   ['stream info EVENTS', 'interest', 'critical', 'EVENTS', '', 'has no consumer, so it drops every message'],
   ['stream info FULL', 'full', 'critical', 'FULL', '', 'has 100% of its 2 messages; new messages are refused'],

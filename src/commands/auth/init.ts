@@ -12,7 +12,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {checkName, emptyContext, shellWord} from '../../lib/connection/context/context.ts'
 import {contextExists, readContext, updateContext} from '../../lib/connection/context/store.ts'
 import {CliError, ExitCode} from '../../lib/errors.ts'
-import {Args, examples, Flags, force, text, withFallbacks} from '../../lib/flags.ts'
+import {Args, examples, Flags, override, text, withFallbacks} from '../../lib/flags.ts'
 import {type Row, renderRecord} from '../../lib/output/record.ts'
 
 const URL = 'nats://127.0.0.1:4222'
@@ -34,7 +34,7 @@ export default class AuthInit extends NatsCommand {
       account: Flags.string({helpValue: 'NAME', default: 'APP', summary: 'Name of the account for applications'}),
       url: text('URLS', 'URLs of the servers, for the operator and the contexts'),
       output: text('FILE', 'Configuration file to write (default: NAME.conf)'),
-      force: {...force, summary: 'Replace an existing configuration file'},
+      force: override('Replace an existing configuration file'),
     },
     {url: URL},
   )

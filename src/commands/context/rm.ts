@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {contextExists, notFound, removeContext, selectedContext} from '../../lib/connection/context/store.ts'
 import {pickContext} from '../../lib/context/command.ts'
-import {Args, confirmation, examples} from '../../lib/flags.ts'
+import {Args, confirmation, examples, override, yes} from '../../lib/flags.ts'
 
 export default class ContextRm extends NatsCommand {
   readonly impact = 'deletes'
@@ -11,7 +11,7 @@ export default class ContextRm extends NatsCommand {
   static override aliases = ['remove']
   static override examples = examples('old --force')
   static override args = {name: Args.string({description: 'Context to remove (default: choose from a list)'})}
-  static override flags = confirmation
+  static override flags = {...confirmation, force: override('Skip the confirmation'), yes}
 
   async run() {
     const {args, flags} = await this.parse(ContextRm)
@@ -24,7 +24,7 @@ export default class ContextRm extends NatsCommand {
         {name, removed: exists, unselected: exists && selectedContext() === name},
         exists,
       )
-    await this.confirm(`Remove the context "${name}"?`, flags)
+    await this.confirm(`Remove the context "${name}"?`, {force: flags.force || flags.yes})
 
     if (!exists) return {name, removed: false, unselected: false}
     const {unselected} = await removeContext(name)

@@ -1,7 +1,8 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {type LetterSummary, summaryOf} from '../../lib/dead-letters/record.ts'
 import {renderLetters} from '../../lib/dead-letters/render.ts'
-import {filterFlags, selector} from '../../lib/dead-letters/select.ts'
+import {selectionFlags, selector} from '../../lib/dead-letters/select.ts'
+import {UsageError} from '../../lib/errors.ts'
 import {Args, examples} from '../../lib/flags.ts'
 import {compareIntegers} from '../../lib/integers.ts'
 
@@ -18,10 +19,19 @@ The list does not contain the messages. Work queues and interest streams delete 
     stream: Args.string({description: 'Only messages of this stream'}),
     consumer: Args.string({description: 'Only messages that this consumer gave up on'}),
   }
-  static override flags = filterFlags
+  static override flags = {
+    ...selectionFlags,
+    stream: {...selectionFlags.stream, hidden: true},
+    consumer: {...selectionFlags.consumer, hidden: true},
+  }
 
   async run() {
     const {args, flags} = await this.parse(DeadLettersLs)
+    for (const name of ['stream', 'consumer'] as const) {
+      if (args[name] === undefined || flags[name] === undefined) continue
+      throw new UsageError(`--${name} and the argument ${name.toUpperCase()} contradict each other`, 'give one of them')
+    }
+
     const decoder = await this.decoder(flags)
     const select = selector({...flags, ...args}, decoder, this.warn)
     const selected = await select(await this.jetstream())

@@ -33,7 +33,7 @@ import {counted} from '../../lib/output/human.ts'
 
 export default class DeadLettersReplay extends NatsCommand {
   readonly impact = 'deletes'
-  static override summary = 'Publish messages again that consumers gave up on'
+  static override summary = 'Replay dead letters'
   static override description =
     `Publishes each message to its subject, with its headers and a new Nats-Msg-Id, reads the copy back, and then removes its dead letters. Headers that instruct the server, such as Nats-TTL, are omitted. All consumers of the subject receive the copy, not only the one that gave up: the question and --dry-run name them, and the older messages that limits delete.
 

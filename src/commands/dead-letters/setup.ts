@@ -46,7 +46,7 @@ Any other stream with the same subjects works as well, for example one in a file
     const [existing] = stores
     if (existing) {
       for (const store of stores) checkStore(store)
-      this.log(`Stream ${existing.config.name} keeps dead letters already, and was not changed`)
+      this.log(`Stream ${existing.config.name} already stores dead letters, and was not changed`)
       const missing = findMissingSubjects(stores)
       if (missing.length > 0)
         this.notice(`It does not keep all of them. To change that: ${editLine(existing, missing)}`)

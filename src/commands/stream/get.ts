@@ -1,7 +1,7 @@
 import {decodeFlags} from '../../lib/bodies/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {NotFoundError, UsageError} from '../../lib/errors.ts'
-import {Args, examples, filterFlag, sequenceArg, text} from '../../lib/flags.ts'
+import {Args, examples, Flags, filterFlag, sequenceArg, text} from '../../lib/flags.ts'
 import {all, askSequence, pickStream} from '../../lib/jetstream/pick.ts'
 import {getMessage, toMessage, withMessage} from '../../lib/jetstream/read/get.ts'
 import {Translation} from '../../lib/message/program.ts'
@@ -10,11 +10,7 @@ import {renderItem} from '../../lib/stream/messages.ts'
 export default class StreamGet extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Get a message'
-  static override examples = examples(
-    'ORDERS 1',
-    'ORDERS --last-for "orders.*"',
-    'ORDERS 1 --json | jq -r .data | base64 -d',
-  )
+  static override examples = examples('ORDERS 1', 'ORDERS --last-for "orders.*"', 'ORDERS 1 --raw > body.bin')
   static override args = {
     stream: Args.string({description: 'Stream to read; prompts in a terminal if omitted'}),
     id: sequenceArg({description: 'Sequence of the message'}),
@@ -22,10 +18,11 @@ export default class StreamGet extends NatsCommand {
   static override flags = {
     all,
     'last-for': text('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {char: 'S'}),
+    raw: Flags.boolean({summary: 'Print only the body, without a newline'}),
     translate: filterFlag('COMMAND', 'Command that converts the body, run without a shell'),
     ...decodeFlags,
   }
-  static override contradictions = [{translate: ['decode', 'schema']} as const]
+  static override contradictions = [{translate: ['decode', 'schema'], raw: ['json']} as const]
 
   async run() {
     const {args, flags} = await this.parse(StreamGet)
@@ -48,7 +45,7 @@ export default class StreamGet extends NatsCommand {
     if (command !== undefined) message.data = await new Translation(command).bodyOf(message)
     decoder?.apply(message)
 
-    this.log(renderItem(stream, stored, message))
+    this.log(flags.raw ? message.data : renderItem(stream, stored, message))
     const result = withMessage(stored, message)
     decoder?.finish(result)
     return result

@@ -1,20 +1,30 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {writeNamedFile} from '../../lib/files.ts'
-import {examples, Flags, filterFlag, text} from '../../lib/flags.ts'
+import {examples, Flags, filterFlag, type Given, text} from '../../lib/flags.ts'
+import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {countLeaders, renderLeaders} from '../../lib/jetstream/balance.ts'
 import {warningsOfAll} from '../../lib/jetstream/consumer-health.ts'
 import {isSystemStream} from '../../lib/jetstream/name.ts'
 import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
 import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
 import {listReachableStreams} from '../../lib/jetstream/streams.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {join, styled, type Text} from '../../lib/output/gate.ts'
 import {shortList} from '../../lib/output/human.ts'
-import {renderReplication, renderReport, replicationsOf, sortStreams, toDot} from '../../lib/stream/report.ts'
+import {watchReport} from '../../lib/output/watch.ts'
+import {
+  renderReplication,
+  renderReport,
+  renderReportCsv,
+  replicationsOf,
+  sortStreams,
+  toDot,
+} from '../../lib/stream/report.ts'
+import {csvAndWatch} from '../../lib/system/flags.ts'
 
 export default class StreamReport extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Report on all streams'
-  static override examples = examples('', '--messages --leaders', '--dot streams.dot')
+  static override examples = examples('', '--messages --leaders', '--dot streams.dot', '--csv')
   static override flags = {
     all: Flags.boolean({
       char: 'a',
@@ -31,38 +41,65 @@ export default class StreamReport extends NatsCommand {
     raw: Flags.boolean({char: 'r', summary: 'Print exact numbers without separators and units'}),
     dot: text('FILE', 'Write a Graphviz file of mirrors and sources'),
     leaders: Flags.boolean({char: 'l', summary: 'Show the number of stream leaders per server'}),
+    ...csvAndWatch,
   }
+  static override contradictions = [{csv: ['json', 'watch', 'leaders'], watch: ['dot']} as const]
 
   async run() {
     const {flags} = await this.parse(StreamReport)
-    this.notice('Obtaining Stream stats')
+    if (flags.watch === undefined) this.notice('Obtaining Stream stats')
     const api = await this.jetstream()
-    const listing = await listReachableStreams(api, flags.subject)
-    const {items, missing, offline} = listing
-    const order = (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
-    const isShown = (name: string) => flags.all || !isSystemStream(name)
-    const unreachable = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
-    const streams = sortStreams(items, order).filter(
-      ({config, cluster}) => isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
-    )
-    const replication = replicationsOf(streams)
-    const leaders = countLeaders(streams.map(({cluster}) => cluster))
-    if (flags.dot) writeNamedFile(flags.dot, toDot(replication), this.warn)
-
-    if (streams.length > 0) this.log(() => styled`${renderReport(streams, flags.raw)}\n`)
-    else if (unreachable.length === 0) this.log('No Streams defined')
-    if (replication.length > 0) this.log(() => styled`${renderReplication(replication, flags.raw)}\n`)
-    if (flags.leaders && leaders.length > 0) this.log(styled`${renderLeaders(leaders, 'Streams')}\n`)
-    const warnings = [...streams.flatMap(streamWarnings), ...(await warningsOfAll(api, streams))]
-    for (const warning of shortList(warnings)) this.notice(`WARNING: ${warning}`)
-    const report = {
-      streams,
-      replication,
-      leaders: leaders.map(({led, ...leader}) => ({...leader, streams: led})),
-      missing,
-      offline,
+    const round = () => createReport(api, flags)
+    if (flags.watch !== undefined) {
+      await watchReport(round, {
+        interval: flags.watch,
+        interrupt: this.interrupt,
+        json: this.jsonOutput,
+        warn: this.warn,
+      })
+      return undefined
     }
-    checkComplete(unreachable, report)
-    return report
+
+    const {text, result, warnings, unreachable} = await round()
+    if (flags.dot) writeNamedFile(flags.dot, toDot(result.replication), this.warn)
+    if (flags.csv) this.log(renderReportCsv(result.streams).trimEnd())
+    else if (result.streams.length > 0 || unreachable.length === 0) this.log(text)
+    for (const warning of warnings) this.notice(warning)
+    checkComplete(unreachable, result)
+    return result
   }
+}
+
+async function createReport(api: JetStreamApi, flags: Given<typeof StreamReport.flags>) {
+  const listing = await listReachableStreams(api, flags.subject)
+  const {items, missing, offline} = listing
+  const order = (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
+  const isShown = (name: string) => flags.all || !isSystemStream(name)
+  const unreachable = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
+  const streams = sortStreams(items, order).filter(
+    ({config, cluster}) => isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
+  )
+  const replication = replicationsOf(streams)
+  const leaders = countLeaders(streams.map(({cluster}) => cluster))
+
+  const text = (): Text => {
+    if (streams.length === 0) return unreachable.length === 0 ? 'No Streams defined' : ''
+    const {raw = false} = flags
+    const tables: Text[] = [renderReport(streams, raw)]
+    if (replication.length > 0) tables.push(renderReplication(replication, raw))
+    if (flags.leaders && leaders.length > 0) tables.push(renderLeaders(leaders, 'Streams'))
+    return styled`${join(tables, '\n\n')}\n`
+  }
+
+  const problems = [...streams.flatMap(streamWarnings), ...(await warningsOfAll(api, streams))]
+  const warnings = shortList(problems).map((problem) => `WARNING: ${problem}`)
+  const notes = [...warnings, ...shortList(unreachable).map((stream) => `Not included: ${stream}`)]
+  const result = {
+    streams,
+    replication,
+    leaders: leaders.map(({led, ...leader}) => ({...leader, streams: led})),
+    missing,
+    offline,
+  }
+  return {text, result, warnings, unreachable, notes}
 }

@@ -1,5 +1,5 @@
 import {UsageError} from '../errors.ts'
-import {Flags, type Given, mayBeEmpty, repeatable, text} from '../flags.ts'
+import {Flags, type Given, mayBeEmpty, override, repeatable, text} from '../flags.ts'
 import {maskUrls} from '../secrets.ts'
 import type {OperatorClaims} from './claims.ts'
 
@@ -8,7 +8,7 @@ export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead o
 export const sealFlags = {
   output: text('FILE', 'Write to this file instead of stdout'),
   b64: Flags.boolean({allowNo: true, default: true, summary: 'Encrypted data is base64; --no-b64 for bytes'}),
-  force: Flags.boolean({char: 'f', summary: 'Replace an existing --output file'}),
+  force: override('Replace an existing --output file'),
 }
 
 export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyIsNone: true})

@@ -3,6 +3,7 @@ import {peerNames} from '../jetstream/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../jetstream/config/metadata.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
 import {type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
+import {renderCsv} from '../output/csv.ts'
 import type {Span} from '../output/gate.ts'
 import {age, duration, goDuration, localTime, number, serverClock} from '../output/human.ts'
 import {renderTable} from '../output/table.ts'
@@ -21,12 +22,11 @@ type Columns = {[head: string]: (info: ConsumerInfo) => string}
 const BESIDE_PROBLEMS = ['Ack Pending', 'Unprocessed']
 
 const streamColumn: Columns = {Stream: ({stream_name}) => stream_name}
-const problemColumn: Columns = {
-  Problem: (info) =>
-    consumerProblems(info)
-      .map(({evidence}) => evidence)
-      .join('; '),
-}
+const describeProblems = (info: ConsumerInfo) =>
+  consumerProblems(info)
+    .map(({evidence}) => evidence)
+    .join('; ')
+const problemColumn: Columns = {Problem: describeProblems}
 
 /** @param options columns to shorten or omit on a narrow terminal, and those to omit first if they are empty */
 function renderColumns(
@@ -102,4 +102,25 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ReportOption
       ...(problems ? ['Redelivered', ...BESIDE_PROBLEMS] : []),
     ],
   })
+}
+
+/** All columns of `renderConsumerReport`, with exact numbers and the ack wait in seconds. */
+export function renderConsumerCsv(list: ConsumerInfo[]): string {
+  const head =
+    'stream,consumer,mode,ack_policy,ack_wait_seconds,ack_pending,redelivered,unprocessed,ack_floor,api_level,replicas,problems'
+  const rows = list.map((info) => [
+    info.stream_name,
+    info.name,
+    isPush(info.config) ? 'push' : 'pull',
+    info.config.ack_policy,
+    Number(info.config.ack_wait ?? 0) / 1e9,
+    info.num_ack_pending ?? 0,
+    info.num_redelivered ?? 0,
+    info.num_pending ?? 0,
+    info.ack_floor?.stream_seq ?? 0,
+    apiLevel(info.config),
+    peerNames(info.cluster),
+    describeProblems(info),
+  ])
+  return renderCsv(head.split(','), rows)
 }

@@ -14,7 +14,7 @@ import {type Found, isStored, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
 
 /** Filters of all commands that select dead letters. */
-export const filterFlags = {
+const filterFlags = {
   subject: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
   expression: text(
     'EXPRESSION',

@@ -1,6 +1,6 @@
 import {describeError} from '../errors.ts'
 import {largest} from '../integers.ts'
-import {counted, isTime, localTime, serverClock} from '../output/human.ts'
+import {counted, isTime, localTime, number, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
 import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOf} from './consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
@@ -51,12 +51,13 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
   if (limit <= 0 || unacknowledged < limit) return []
   const isWorking = isAcknowledging(info)
   if (isWorking && pending === 0) return []
-  const evidence = `has ${counted(unacknowledged, 'unacknowledged message')}, as many as it may: nothing more is delivered`
+  const evidence = `is blocked: max ack pending (${number(limit)}) reached`
   return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
 }
 
 function redelivered({num_redelivered: count = 0}: ConsumerInfo): HealthProblem[] {
-  return count > 0 ? [warning('redelivered', `had to deliver ${counted(count, 'message')} again`)] : []
+  if (count === 0) return []
+  return [warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`)]
 }
 
 /** Finds messages that nobody requests. Clients may pause between two requests. */
@@ -65,7 +66,7 @@ function withoutClient(info: ConsumerInfo): HealthProblem[] {
   const isUsed = isPush(config) ? info.push_bound : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
   if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
   if (silenceOf(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS) return []
-  return [warning('no-client', `has ${counted(pending, 'message')}, and no client fetches them`)]
+  return [warning('no-client', `has ${counted(pending, 'message')} waiting, no active client`)]
 }
 
 /** Milliseconds since the last of these times; Infinity without one. */

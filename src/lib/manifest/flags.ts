@@ -1,12 +1,11 @@
 import type {Settings} from '../connection/settings.ts'
 import {UsageError} from '../errors.ts'
-import {Flags, text} from '../flags.ts'
+import {Args, Flags, text} from '../flags.ts'
 
 /** Flags of `apply` and `diff`. */
 export const manifestFlags = {
   file: Flags.string({
     char: 'f' as const,
-    required: true as const,
     multiple: true as const,
     multipleNonGreedy: true,
     helpValue: 'PATH',
@@ -15,6 +14,20 @@ export const manifestFlags = {
   account: text('NAME', 'Read only manifests for Kubernetes of this account'),
   set: text('NAME', 'Mark what is created as part of this set'),
   prune: Flags.boolean({summary: 'Delete what is marked as part of the set and no longer in the files'}),
+}
+
+/** Paths can be given without --file. */
+export const manifestArgs = {files: Args.string({multiple: true, hidden: true, description: 'Same as --file'})}
+
+/**
+ * The paths of --file and of the arguments, in the order of the command line: later files override earlier ones.
+ *
+ * @throws UsageError if there is none
+ */
+export function listPaths(raw: {type: string; flag?: string; input: string}[]): string[] {
+  const paths = raw.filter(({type, flag}) => type === 'arg' || flag === 'file').map(({input}) => input)
+  if (paths.length === 0) throw new UsageError('required flag --file not provided', 'name a file or folder: -f nats/')
+  return paths
 }
 
 /** @throws UsageError for --prune without --set */

@@ -6,6 +6,8 @@ import {type ConsumerInfo, listReachableConsumers} from '../jetstream/consumers.
 import {listAtLeast} from '../jetstream/named-streams.ts'
 import {unreachable} from '../jetstream/pages.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
+import {counted} from '../output/human.ts'
+import {list} from '../yaml.ts'
 import {isTemporary} from './rehearse.ts'
 
 const REQUESTS = 64
@@ -15,6 +17,20 @@ const isInternal = ({name, config}: ConsumerInfo) => config.sourcing === true ||
 
 /** A stream with its durable consumers, as configured on the server. */
 export type Stored = {config: StreamConfig; consumers: {name: string; config: Json}[]}
+
+/** `1 stream, 2 consumers and 1 bucket` */
+export function describeStored(found: Stored[]): string {
+  const buckets = found.filter(({config}) => bucketOf(KV, config.name)).length
+  const stores = found.filter(({config}) => bucketOf(OBJECT, config.name)).length
+  const counts = {
+    stream: found.length - buckets - stores,
+    consumer: found.flatMap(({consumers}) => consumers).length,
+    bucket: buckets,
+    'object store': stores,
+  }
+  const parts = Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? [counted(count, noun)] : []))
+  return parts.length > 0 ? list(parts) : '0 streams'
+}
 
 /**
  * Reads the configurations of streams, buckets and their durable consumers.

@@ -1,33 +1,25 @@
 import {NatsCommand} from '../command.ts'
-import {CliError} from '../errors.ts'
-import {count, countArg, examples, Flags, type Given, valueFlag} from '../flags.ts'
+import {count, countArg, examples, Flags, type Given} from '../flags.ts'
 import {type Integer, isInteger, largest, plus} from '../integers.ts'
 import {renderCsv} from '../output/csv.ts'
-import {join, type Text} from '../output/gate.ts'
+import type {Text} from '../output/gate.ts'
 import {number} from '../output/human.ts'
-import {showLive} from '../output/live-screen.ts'
 import {type Cell, renderTable} from '../output/table.ts'
+import {watchReport} from '../output/watch.ts'
 import {pad, textWidth} from '../output/width.ts'
 import {type Order, rank} from '../rank.ts'
 import type {Answer, Fault} from '../system/answer.ts'
 import {conform} from '../system/conform.ts'
-import {archive, parseSeconds, selected, selection} from '../system/flags.ts'
+import {archive, csvAndWatch, selected, selection} from '../system/flags.ts'
 import {complete, describeFaults, type Kind} from '../system/servers.ts'
 import {parseNanoseconds} from '../units.ts'
 
 export {type Order, rank, sortFlag} from '../rank.ts'
 
-const intervalFlag = valueFlag(
-  'SECONDS',
-  'a number of seconds above 0, for example 2',
-  (text) => parseSeconds(text) || undefined,
-)
-
 export const viewFlags = {
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
   top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
-  csv: Flags.boolean({summary: 'Print CSV with exact numbers'}),
-  watch: intervalFlag({summary: 'Repeat the report at this interval, until interrupted'}),
+  ...csvAndWatch,
 }
 
 export const reportFlags = {...viewFlags, ...selection, archive}
@@ -74,10 +66,16 @@ export abstract class ReportCommand extends NatsCommand {
         faults.push(...outcome.faults.filter(({server}) => !known.includes(server)))
       })
       const warnings = (report.warnings ?? []).map((warning) => `WARNING: ${warning}`)
-      return {...report, warnings, faults}
+      const missing = faults.length > 0 ? [`Not included: ${describeFaults(faults)}`] : []
+      return {...report, warnings, faults, notes: [...warnings, ...missing]}
     }
     if (flags.watch !== undefined) {
-      await this.repeat(flags.watch, round)
+      await watchReport(round, {
+        interval: flags.watch,
+        interrupt: this.interrupt,
+        json: this.jsonOutput,
+        warn: this.warn,
+      })
       return undefined
     }
     const {text, csv, result, faults, warnings} = await round()
@@ -85,27 +83,6 @@ export abstract class ReportCommand extends NatsCommand {
     else this.log(text)
     for (const warning of warnings) this.warn(warning)
     return complete(result, faults)
-  }
-
-  /** Only the first round may fail: later, servers may restart. With --json, each round is a line. */
-  private async repeat(interval: number, round: () => Promise<Report & {warnings: string[]; faults: Fault[]}>) {
-    const {interrupt, jsonOutput: json} = this
-    let isFirst = true
-    const next = async (): Promise<{text: () => Text; result: object}> => {
-      try {
-        const {text, result, faults, warnings} = await round()
-        isFirst = false
-        const notes = faults.length > 0 ? [...warnings, `Not included: ${describeFaults(faults)}`] : warnings
-        if (json) for (const note of notes) this.warn(note)
-        return {text: () => join([text(), ...notes], '\n'), result: result as object}
-      } catch (error) {
-        if (isFirst || !(error instanceof CliError)) throw error
-        const {message} = error
-        return {text: () => `No report: ${message}`, result: {error: message}}
-      }
-    }
-    if (json) await showLive(async () => (await next()).result, String, {interval, interrupt, json})
-    else await showLive(next, ({text}) => text(), {interval, interrupt})
   }
 }
 

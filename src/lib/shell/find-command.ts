@@ -1,4 +1,5 @@
 import type {Program, Topic} from '../command.ts'
+import {flagTableWithAliases} from '../flag-aliases.ts'
 import {type FlagShape, flagTable, flagWord} from '../flag-words.ts'
 import {globalFlags} from '../flags.ts'
 
@@ -45,7 +46,9 @@ export function findCommand(words: string[], {commands, readFile}: Program): Fou
     node = child
     if (child.id === undefined) continue
     declared = JSON.parse(readFile(`help/${child.id.replaceAll(':', '/')}.json`))
-    flags = flagTable({...globalFlags, ...declared.flags})
+    // Help files do not say whether -y stands for --force. If it does not, the command refuses it.
+    const force = declared.flags?.force && {force: {...declared.flags.force, onlySkipsQuestion: true}}
+    flags = flagTableWithAliases({...globalFlags, ...declared.flags, ...force})
   }
   if (node.id === undefined) return undefined
 

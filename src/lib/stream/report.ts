@@ -2,6 +2,7 @@ import {compareIntegers, type Integer} from '../integers.ts'
 import {peerNames} from '../jetstream/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../jetstream/config/metadata.ts'
 import type {SourceState, StreamInfo, Subject} from '../jetstream/streams.ts'
+import {renderCsv} from '../output/csv.ts'
 import type {Span} from '../output/gate.ts'
 import {age, bytes, goDuration, localTime, number, serverClock, span} from '../output/human.ts'
 import {renderTable} from '../output/table.ts'
@@ -43,6 +44,23 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
     shorten: [2, 9],
     drop: [...emptyColumns(rows, [6, 7, 9, 2]), 8, 2, 1, 3],
   })
+}
+
+/** The columns of `renderReport`, with exact numbers. */
+export function renderReportCsv(streams: StreamInfo[]): string {
+  const rows = streams.map(({config, state, cluster}) => [
+    config.name,
+    config.storage ?? 'file',
+    placement(config.placement),
+    state.consumer_count,
+    state.messages,
+    state.bytes,
+    state.lost?.msgs?.length ?? 0,
+    state.num_deleted ?? 0,
+    apiLevel(config),
+    peerNames(cluster),
+  ])
+  return renderCsv('stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','), rows)
 }
 
 function placement(value: StreamInfo['config']['placement']): string {

@@ -71,3 +71,7 @@ export function readAnswer(text: string, rtt = 0): Answer | Fault {
 }
 
 export const isFault = (read: Answer | Fault): read is Fault => 'problem' in read
+
+/** The problems of a server that hangs, and of a server that has stopped. */
+export const NO_ANSWER = 'it did not answer'
+export const STOPPED = 'it is gone'

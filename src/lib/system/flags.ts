@@ -1,4 +1,4 @@
-import {emptyIsNone, Flags, filterFlag, text} from '../flags.ts'
+import {emptyIsNone, Flags, filterFlag, text, valueFlag} from '../flags.ts'
 import {parseDuration} from '../units.ts'
 import type {Selection} from './servers.ts'
 
@@ -23,4 +23,16 @@ export const archive = text('FILE', 'Read from an archive of `nats audit gather`
 export function parseSeconds(text: string): number | undefined {
   const milliseconds = parseDuration(/^[\d.]+$/.test(text) ? `${text}s` : text)
   return milliseconds !== undefined && milliseconds >= 0 ? milliseconds : undefined
+}
+
+const intervalFlag = valueFlag(
+  'SECONDS',
+  'a number of seconds above 0, for example 2',
+  (text) => parseSeconds(text) || undefined,
+)
+
+/** Flags of all reports. */
+export const csvAndWatch = {
+  csv: Flags.boolean({summary: 'Print CSV with exact numbers'}),
+  watch: intervalFlag({summary: 'Repeat the report at this interval, until interrupted'}),
 }

@@ -3,13 +3,9 @@ import {CliError, describeError, ExitCode} from '../errors.ts'
 import {integerOf} from '../integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {parseJson, toJson} from '../json.ts'
-import {type Answer, type Fault, isFault, readAnswer, type ServerInfo} from './answer.ts'
+import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo, STOPPED} from './answer.ts'
 import {conform} from './conform.ts'
 import {KINDS, type KindFacts, type Question} from './servers.ts'
-
-/** The problems of a server that hangs, and of a server that has stopped. */
-export const NO_ANSWER = 'it did not answer'
-export const STOPPED = 'it is gone'
 
 /**
  * Requests monitoring data from one server, page by page to limit memory. A server that is too old for the request

@@ -226,7 +226,11 @@ test('commands report a server that is missing in the archive', async () => {
   const gathered = await others(['audit', 'gather', '--timeout', '5s', '--json', '--output', path])
   expect(gathered).toMatchObject({code: 9, stderr: expect.stringContaining('the archive is incomplete')})
   expect(JSON.parse(gathered.stdout)).toMatchObject({servers: 2, complete: false, problems: [{silent: true}]})
-  await others.fails(['server', 'list', '--archive', path], 9, '1 server not included: a server: it did not answer')
+  await others.fails(
+    ['server', 'list', '--archive', path],
+    9,
+    '1 server not included: 1 unknown server did not respond',
+  )
   const {stdout, code} = await others(['audit', 'analyze', path])
   expect(code).toBe(10)
   expect(stdout).toContain('[FAIL] [SERVER_001] All known nodes are healthy\n - a server: it did not answer\n')

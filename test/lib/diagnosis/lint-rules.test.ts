@@ -113,7 +113,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   [
     'blocked',
     {consumers: [{num_ack_pending: 1000}]},
-    'has 1,000 unacknowledged messages, as many as it may: nothing more is delivered',
+    'is blocked: max ack pending (1,000) reached',
     'consumer info S C',
   ],
   ['lost', {state: {lost: {msgs: [7, 8]}}}, 'has lost 2 messages from its storage', 'stream info S'],
@@ -133,10 +133,10 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   [
     'no-client',
     {consumers: [{num_waiting: 0, num_ack_pending: 0, delivered: {}, ack_floor: {}}]},
-    'has 50 messages, and no client fetches them',
+    'has 50 messages waiting, no active client',
     'consumer info S C',
   ],
-  ['redelivered', {consumers: [{num_redelivered: 2}]}, 'had to deliver 2 messages again', 'consumer info S C'],
+  ['redelivered', {consumers: [{num_redelivered: 2}]}, 'has 2 redeliveries', 'consumer info S C'],
   [
     'paused',
     {consumers: [{paused: true, config: {pause_until: 'x'}}]},

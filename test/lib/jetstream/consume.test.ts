@@ -125,7 +125,7 @@ describe('lateError', () => {
     [{num_pending: 9}, 'raise --timeout to wait longer'],
     [
       {stream_name: 'S', name: 'C', config: {max_ack_pending: 2}, num_ack_pending: 2},
-      'consumer S > C has 2 unacknowledged messages, as many as it may: nothing more is delivered',
+      'consumer S > C is blocked: max ack pending (2) reached',
     ],
     [
       {stream_name: 'S', name: 'C', cluster: {name: 'c', replicas: null}},

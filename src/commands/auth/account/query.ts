@@ -3,7 +3,7 @@ import {renderAccountClaims} from '../../../lib/auth/render.ts'
 import {query, serverNames} from '../../../lib/auth/resolver.ts'
 import {chooseAccount} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, force, text} from '../../../lib/flags.ts'
+import {Args, examples, override, text} from '../../../lib/flags.ts'
 
 export default class AuthAccountQuery extends NatsCommand {
   readonly impact = 'reads'
@@ -15,7 +15,10 @@ export default class AuthAccountQuery extends NatsCommand {
     account: Args.string({required: true, description: 'Name or public key of the account'}),
     output: Args.string({description: 'File to write its JWT to'}),
   }
-  static override flags = {operator: text('OPERATOR', 'Operator whose stored account has this name'), force}
+  static override flags = {
+    operator: text('OPERATOR', 'Operator whose stored account has this name'),
+    force: override('Replace an existing file'),
+  }
 
   async run() {
     const {args, flags} = await this.parse(AuthAccountQuery)

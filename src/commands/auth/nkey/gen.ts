@@ -1,7 +1,7 @@
 import {readInput, refuseExisting, writeNew} from '../../../lib/auth/files.ts'
 import {KEY_KINDS, type KeyKind, keyFromEntropy, newKey, seedOf, vanityKey} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, text} from '../../../lib/flags.ts'
+import {Args, examples, Flags, override, text} from '../../../lib/flags.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
   readonly impact = 'writes'
@@ -20,7 +20,7 @@ export default class AuthNkeyGen extends NatsCommand {
       'LETTERS',
       'Search for a public key with these letters from the third on (at most 4, which takes minutes)',
     ),
-    force: Flags.boolean({char: 'f', summary: 'Replace an existing --output file'}),
+    force: override('Replace an existing --output file'),
   }
   static override contradictions = [{entropy: ['vanity']}]
 

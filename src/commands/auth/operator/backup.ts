@@ -6,7 +6,7 @@ import {chooseOperator} from '../../../lib/auth/select.ts'
 import type {Operator} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {readWhole} from '../../../lib/files.ts'
-import {Args, force, text} from '../../../lib/flags.ts'
+import {Args, override, text} from '../../../lib/flags.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
   readonly impact = 'reads'
@@ -22,7 +22,7 @@ export default class AuthOperatorBackup extends NatsCommand {
   }
   static override flags = {
     key: text('FILE', 'Encrypt it for this curve key'),
-    force: {...force, summary: 'Replace any existing file'},
+    force: override('Replace any existing file'),
   }
 
   async run() {

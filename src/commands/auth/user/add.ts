@@ -6,7 +6,7 @@ import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {accountArg, findRole, operatorFlag} from '../../../lib/auth/select.ts'
 import {applyUserFlags, isLimiting, NO_LIMITS, userFlags} from '../../../lib/auth/user-limits.ts'
 import {UsageError} from '../../../lib/errors.ts'
-import {Args, examples, Flags, text, withFallbacks} from '../../../lib/flags.ts'
+import {Args, examples, Flags, override, text, withFallbacks} from '../../../lib/flags.ts'
 import {askText} from '../../../lib/output/ask.ts'
 
 /** The default of the Go client. */
@@ -29,7 +29,7 @@ export default class AuthUserAdd extends AccountCommand {
     ...withFallbacks(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
     tags: tagFlag('Tag of the user'),
     credential: text('FILE', 'Write a credentials file'),
-    force: Flags.boolean({char: 'f', summary: 'Replace the file of --credential'}),
+    force: override('Replace the file of --credential'),
     defaults: Flags.boolean({summary: 'Do not prompt; everything not restricted by a flag is allowed'}),
   }
 

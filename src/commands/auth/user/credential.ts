@@ -5,7 +5,7 @@ import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {isRevoked} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {CliError, UsageError} from '../../../lib/errors.ts'
-import {Args, duration, examples, Flags} from '../../../lib/flags.ts'
+import {Args, duration, examples, override} from '../../../lib/flags.ts'
 
 export default class AuthUserCredential extends NatsCommand {
   readonly impact = 'reads'
@@ -17,7 +17,7 @@ export default class AuthUserCredential extends NatsCommand {
   static override flags = {
     operator: operatorFlag,
     expire: duration({summary: 'How long these credentials are valid (default: as long as the user)'}),
-    force: Flags.boolean({char: 'f', summary: 'Replace an existing file'}),
+    force: override('Replace an existing file'),
   }
 
   async run() {

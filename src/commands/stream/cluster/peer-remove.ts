@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {shellWord} from '../../../lib/connection/context/context.ts'
 import {CliError, NotFoundError, UsageError} from '../../../lib/errors.ts'
-import {Args, confirmation} from '../../../lib/flags.ts'
+import {Args, confirmation, override, yes} from '../../../lib/flags.ts'
 import {peersOf} from '../../../lib/jetstream/cluster-info.ts'
 import type {LossPlan} from '../../../lib/jetstream/loss/announcement.ts'
 import {forecastRemovedReplica} from '../../../lib/jetstream/loss/replicas.ts'
@@ -22,12 +22,18 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   static override aliases = ['stream:cluster:pr']
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS east-2 --force']
   static override args = {stream: streamArg, peer: Args.string({description: 'Server that holds the replica'})}
-  static override flags = {all: offerAll, ...confirmation}
+  static override flags = {
+    all: offerAll,
+    ...confirmation,
+    force: override('Skip the confirmation, and remove even the only copy'),
+    yes,
+  }
 
   async run() {
     const {args, flags} = await this.parse(StreamClusterPeerRemove)
+    const confirming = {...flags, force: flags.force || flags.yes}
     const api = await this.jetstream()
-    const stream = await pickStream(api, args.stream, pickOptions(flags))
+    const stream = await pickStream(api, args.stream, pickOptions(confirming))
     const peer = args.peer ?? (await this.pickPeer(stream))
     const result: Removed = {stream, peer, removed: true}
     if (flags['dry-run'] && !(await this.peers(stream)).includes(peer)) {
@@ -47,7 +53,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       asks: 'on a terminal',
       result,
     }
-    const announcement = await this.announceLoss(plan, flags)
+    const announcement = await this.announceLoss(plan, confirming)
 
     this.notice(`Removing peer "${peer}"`)
     await removeReplica(api, stream, peer, announcement)

@@ -210,7 +210,7 @@ export function renderGroup({title, entries}: Group): Text {
   return join([table, note], '\n')
 }
 
-const VERDICTS = {better: ', better', worse: ', worse', different: '', same: ', no difference', unknown: ''}
+const VERDICTS = {better: ', better', worse: ', worse', different: '', same: ', within noise', unknown: ''}
 
 function renderDifference(difference: Difference | undefined): string {
   if (!difference) return ''

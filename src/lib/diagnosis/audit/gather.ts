@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '../../concurrent.ts'
 import {toJson} from '../../json.ts'
-import {type Answer, type Fault, isFault, type ServerInfo} from '../../system/answer.ts'
+import {type Answer, type Fault, isFault, NO_ANSWER, type ServerInfo, STOPPED} from '../../system/answer.ts'
 import {describeProblem, METADATA_FILE, type Metadata, type Problem} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'
-import {askServer, NO_ANSWER, STOPPED, userInfo} from '../../system/requests.ts'
+import {askServer, userInfo} from '../../system/requests.ts'
 import {KINDS, type Question} from '../../system/servers.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 
