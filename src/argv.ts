@@ -1,7 +1,6 @@
 import {UsageError} from './lib/errors.ts'
 import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag, words} from './lib/flag-words.ts'
 import {quote} from './lib/secrets.ts'
-import {suggestCommands} from './suggest.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -86,7 +85,7 @@ export function interpret(argv: string[], index: Index): Request {
   const isOldBench = id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
   if (word !== undefined && !node.id && !isOldBench) {
     if (isFlag(word)) throw unknownLeadingFlag(word, id, globals)
-    const unknown = unknownCommand(word, start)
+    const unknown = new UnknownCommand(word, start)
     if (id) throw unknown
     return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
   }
@@ -168,14 +167,23 @@ export function own<T>(table: Record<string, T>, name: string): T | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function unknownCommand(word: string, {node, id, lastFlag = ''}: Start): UsageError {
-  // The word may be part of a secret that contains a space, and must not be printed.
-  const secret = isSecretFlag(lastFlag)
-  const prefix = id ? `${words(id)} ` : ''
-  const suggestions = suggestCommands(word, node).map((command) => `nats ${prefix}${command}`)
-  const other = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
-  const hint = suggestions.length > 0 ? `did you mean: ${suggestions.join(' or ')}?` : other
-  return new UsageError(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
+/** main.ts replaces the hint if it finds a similar command. That code is loaded only then. */
+export class UnknownCommand extends UsageError {
+  readonly word: string
+  readonly topic: Node
+  /** The words before it, with a space at the end. */
+  readonly lead: string
+
+  constructor(word: string, {node, id, lastFlag = ''}: Start) {
+    // The word may be part of a secret that contains a space, and must not be printed.
+    const secret = isSecretFlag(lastFlag)
+    const prefix = id ? `${words(id)} ` : ''
+    const hint = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
+    super(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
+    this.word = word
+    this.topic = node
+    this.lead = `nats ${prefix}`
+  }
 }
 
 function unknownLeadingFlag(word: string, topic: string, globals: GlobalFlags): UsageError {

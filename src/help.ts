@@ -8,6 +8,9 @@ import {columns} from './lib/output/terminal.ts'
 import {wrap} from './lib/output/wrap.ts'
 import type {Plugin} from './lib/plugins/find.ts'
 
+// Part of the same file of the build.
+export {suggest} from './suggest.ts'
+
 /** The declarations of flags, arguments and commands in the help files of the build. */
 export type Flag = {
   name: string

@@ -1,5 +1,5 @@
 import {load, readBuildFile} from '#loader'
-import {type Index, interpret, isJson} from './argv.ts'
+import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
 import type {Program, Session} from './lib/command.ts'
 import {describeError, ExitCode} from './lib/errors.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
@@ -97,6 +97,7 @@ export async function main(argv: string[], session?: Session): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
     const described = describeError(error)
     try {
+      if (error instanceof UnknownCommand) described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
       const {printError} = await import('./lib/output/stdout.ts')
       await printError(described)
     } catch {

@@ -1,4 +1,4 @@
-import type {Node} from './argv.ts'
+import type {Node, UnknownCommand} from './argv.ts'
 import {nearest} from './lib/flag-words.ts'
 
 /** Commands, and the words that other programs have for them. The first one that a topic has is suggested. */
@@ -22,8 +22,14 @@ const MIN_ALIAS_LENGTH = 4
 
 const MAX_SUGGESTIONS = 3
 
+/** A hint with the commands that the user may mean; undefined if there is none. */
+export function suggest({word, topic, lead}: UnknownCommand): string | undefined {
+  const commands = suggestCommands(word, topic).map((command) => lead + command)
+  return commands.length > 0 ? `did you mean: ${commands.join(' or ')}?` : undefined
+}
+
 /** The commands below a topic that an unknown word may stand for: `server doctor` for `doctor`. */
-export function suggestCommands(word: string, topic: Node): string[] {
+function suggestCommands(word: string, topic: Node): string[] {
   const synonym = findSynonym(word, topic)
   if (synonym) return [synonym]
 

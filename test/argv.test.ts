@@ -137,9 +137,9 @@ describe('mistakes', () => {
   )
 
   test.each([
-    ['pubb a', 'unknown command "pubb"', 'did you mean: nats pub?'],
-    ['context lss', 'unknown command "context lss"', 'did you mean: nats context ls?'],
-    ['bench pubb orders', 'unknown command "bench pubb"', 'did you mean: nats bench pub?'],
+    ['pubb a', 'unknown command "pubb"', 'see: nats --help'],
+    ['context lss', 'unknown command "context lss"', 'see: nats context --help'],
+    ['bench pubb orders', 'unknown command "bench pubb"', 'see: nats bench --help'],
     [
       'bench --msgs 5 orders',
       "unknown flag '--msgs' before a command of bench",

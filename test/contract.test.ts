@@ -220,7 +220,10 @@ describe('what users guess from similar commands', () => {
     ['server cpu', 'did you mean: nats server report cpu?'],
     ['run', 'did you mean: nats bench run or nats plugins run or nats server run?'],
     ['obx', 'see: nats --help'],
-    ['trafic', 'did you mean: nats trace?'],
+    ['trafic', 'see: nats --help'],
+    ['pubb a', 'did you mean: nats pub?'],
+    ['context lss', 'did you mean: nats context ls?'],
+    ['bench pubb orders', 'did you mean: nats bench pub?'],
   ])('nats %s gets the hint "%s"', (line, hint) => nats.on(() => NOWHERE).fails(line, 2, `nats: hint: ${hint}`))
 })
 

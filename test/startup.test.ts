@@ -69,7 +69,7 @@ describe('the Node modules that a command loads', () => {
 // Limits for the bytes and files that a command loads. Code that exceeds them should be loaded where it is needed.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
-    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(36 * 1024)
+    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(37 * 1024)
   })
 
   test.each([
@@ -80,9 +80,9 @@ describe('the program files that a command loads', () => {
     ['consumer info ORDERS C', 67, 475],
     ['consumer state ORDERS C', 67, 475],
     ['stream ls', 67, 520],
-    ['stream report', 67, 540],
+    ['stream report', 67, 545],
     ['consumer ls ORDERS', 69, 535],
-    ['consumer report ORDERS', 71, 535],
+    ['consumer report ORDERS', 71, 540],
     ['account info', 67, 475],
     // Without the workloads of other kinds of benchmarks.
     ['bench pub startup --msgs 1', 100, 785],

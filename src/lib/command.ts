@@ -12,7 +12,6 @@ import {Connections, type Pool} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
 import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './errors.ts'
-import {replaceAliases} from './flag-aliases.ts'
 import {globalFlags} from './flags.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
@@ -155,7 +154,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const known = {...globalFlags, ...options.flags}
     // oclif would read a missing argument from stdin, which may belong to the command or to a surrounding shell loop.
     for (const arg of Object.values(options.args ?? {})) (arg as {ignoreStdin?: boolean}).ignoreStdin = true
-    this.argv = replaceAliases(this.argv, known)
     try {
       const parsed = await super.parse(acceptWords(options))
       assignWords(options.args, parsed)
@@ -166,6 +164,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       useColorScheme(() => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme)
       return parsed
     } catch (error) {
+      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command line.
+      const replaced = (await import('./flag-aliases.ts')).replaceAliases(this.argv, known)
+      if (replaced.some((word, i) => word !== this.argv[i])) {
+        this.argv = replaced
+        return this.parse(options)
+      }
       const {toUsageError} = await import('./parse-error.ts')
       throw toUsageError(error as Error, this.ctor.id, this.argv, known)
     }

@@ -11,7 +11,6 @@ import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {join, styled, type Text} from '../../lib/output/gate.ts'
 import {counted, number, shortList} from '../../lib/output/human.ts'
-import {watchReport} from '../../lib/output/watch.ts'
 import {csvAndWatch} from '../../lib/system/flags.ts'
 
 export default class ConsumerReport extends NatsCommand {
@@ -42,6 +41,7 @@ export default class ConsumerReport extends NatsCommand {
     const stream = flags['all-streams'] ? undefined : await pickStream(api, args.stream, {all: flags.all})
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
+      const {watchReport} = await import('../../lib/output/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

@@ -10,7 +10,6 @@ import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
 import {listReachableStreams} from '../../lib/jetstream/streams.ts'
 import {join, styled, type Text} from '../../lib/output/gate.ts'
 import {shortList} from '../../lib/output/human.ts'
-import {watchReport} from '../../lib/output/watch.ts'
 import {
   renderReplication,
   renderReport,
@@ -51,6 +50,7 @@ export default class StreamReport extends NatsCommand {
     const api = await this.jetstream()
     const round = () => createReport(api, flags)
     if (flags.watch !== undefined) {
+      const {watchReport} = await import('../../lib/output/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

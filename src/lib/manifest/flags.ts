@@ -17,7 +17,7 @@ export const manifestFlags = {
 }
 
 /** Paths can be given without --file. */
-export const manifestArgs = {files: Args.string({multiple: true, hidden: true, description: 'Same as --file'})}
+export const manifestArgs = {files: Args.string({multiple: true, description: 'Files or folders to read, like --file'})}
 
 /**
  * The paths of --file and of the arguments, in the order of the command line: later files override earlier ones.
