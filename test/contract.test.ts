@@ -224,7 +224,9 @@ describe('what users guess from similar commands', () => {
     ['pubb a', 'did you mean: nats pub?'],
     ['context lss', 'did you mean: nats context ls?'],
     ['bench pubb orders', 'did you mean: nats bench pub?'],
-  ])('nats %s gets the hint "%s"', (line, hint) => nats.on(() => NOWHERE).fails(line, 2, `nats: hint: ${hint}`))
+  ])('nats %s gets the hint "%s"', async (line, hint) => {
+    await nats.on(() => NOWHERE).fails(line, 2, `nats: hint: ${hint}`)
+  })
 })
 
 test('the help of the program begins with the first steps, and has every command in a group', async () => {

@@ -6,6 +6,7 @@ import {watchReplacement} from '../../lib/files.ts'
 import {emptyIsNone, examples, Flags} from '../../lib/flags.ts'
 import {bytes, counted, fileTime} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
+import {UNNAMED} from '../../lib/system/answer.ts'
 import {describeProblem, type Problem} from '../../lib/system/archive-format.ts'
 import {pick} from '../../lib/system/conform.ts'
 import {selection} from '../../lib/system/flags.ts'
@@ -54,7 +55,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const {interrupt} = this
     this.grace = GRACE_MS
     const archive = new ArchiveFile(output)
-    const problems: Problem[] = faults.map(({server = 'a server', ...fault}) => ({server, ...fault, silent: true}))
+    const problems: Problem[] = faults.map(({server = UNNAMED, ...fault}) => ({server, ...fault, silent: true}))
     const scope = pick(flags, ALL_SOURCES)
     const gathering: Gathering = {nc, archive, scope, timeout: timeout.value, problems, notes: new Set()}
     const servers = answers.map(({server}) => server)

@@ -75,3 +75,6 @@ export const isFault = (read: Answer | Fault): read is Fault => 'problem' in rea
 /** The problems of a server that hangs, and of a server that has stopped. */
 export const NO_ANSWER = 'it did not answer'
 export const STOPPED = 'it is gone'
+
+/** Archives have this in place of the name of a server that is not known. */
+export const UNNAMED = 'a server'

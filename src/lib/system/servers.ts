@@ -1,7 +1,7 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
 import {counted} from '../output/human.ts'
-import {type Answer, type Fault, NO_ANSWER, type ServerInfo} from './answer.ts'
+import {type Answer, type Fault, NO_ANSWER, type ServerInfo, UNNAMED} from './answer.ts'
 import {conform} from './conform.ts'
 
 /**
@@ -85,9 +85,9 @@ export async function answersOf(servers: Servers, question: Question): Promise<O
 
 /** `N3: it did not answer; 2 unknown servers did not respond` */
 export function describeFaults(faults: Fault[]): string {
-  const known = faults.filter(({server, problem}) => server !== undefined || problem !== NO_ANSWER)
+  const known = faults.filter(({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER)
   const texts = known.map(
-    ({server = 'unknown server', problem, code}) => `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
+    ({server = UNNAMED, problem, code}) => `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
   )
   const unknown = faults.length - known.length
   if (unknown > 0) texts.push(`${counted(unknown, 'unknown server')} did not respond`)
