@@ -37,6 +37,8 @@ const VALUES: {[name: string]: string | undefined} = {
   'stream backup target': 'backup',
   'consumer copy source': 'DISPATCH',
   'consumer copy destination': 'SECOND',
+  'apply files': 'lower.yaml',
+  'diff files': 'lower.yaml',
   'dead-letters id': '1',
   'kv import file': 'config.ndjson',
   'object bucket': 'FILES',
@@ -135,7 +137,8 @@ function createBaseLine(command: Command): string | undefined {
     words.push(value)
   }
 
-  for (const {name, required} of Object.values(command.flags)) {
+  for (const {name, required, hidden} of Object.values(command.flags)) {
+    if (name === 'yes' && hidden) continue
     const isTarget = command.id.startsWith('bench:') && ['stream', 'bucket'].includes(name)
     const value = required || isTarget ? findValue(command, name) : undefined
     if (required && value === undefined) return undefined
