@@ -85,7 +85,7 @@ export function interpret(argv: string[], index: Index): Request {
   const isOldBench = id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
   if (word !== undefined && !node.id && !isOldBench) {
     if (isFlag(word)) throw unknownLeadingFlag(word, id, globals)
-    const unknown = unknownCommand(word, start)
+    const unknown = new UnknownCommand(word, start)
     if (id) throw unknown
     return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
   }
@@ -160,21 +160,30 @@ const continuesSecret = ({lastFlag = '', rest: [word = '']}: Start) =>
 /** Not a global flag: every command declares it. */
 const JSON_FLAG = {name: 'json', type: 'boolean'} as const
 
-const isJson = (word: string) => word === '--json' || word === '-j'
+export const isJson = (word: string) => word === '--json' || word === '-j'
 
 /** Ignores inherited properties such as `constructor`. */
 export function own<T>(table: Record<string, T>, name: string): T | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function unknownCommand(word: string, {node: {children, names}, id, lastFlag = ''}: Start): UsageError {
-  // The word may be part of a secret that contains a space, and must not be printed.
-  const secret = isSecretFlag(lastFlag)
-  const prefix = id ? `${words(id)} ` : ''
-  const near = nearest(word, [...Object.keys(children), ...Object.keys(names)])
-  const other = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
-  const hint = near ? `did you mean: nats ${prefix}${near}?` : other
-  return new UsageError(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
+/** main.ts replaces the hint if it finds a similar command. That code is loaded only then. */
+export class UnknownCommand extends UsageError {
+  readonly word: string
+  readonly topic: Node
+  /** The words before it, with a space at the end. */
+  readonly lead: string
+
+  constructor(word: string, {node, id, lastFlag = ''}: Start) {
+    // The word may be part of a secret that contains a space, and must not be printed.
+    const secret = isSecretFlag(lastFlag)
+    const prefix = id ? `${words(id)} ` : ''
+    const hint = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
+    super(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
+    this.word = word
+    this.topic = node
+    this.lead = `nats ${prefix}`
+  }
 }
 
 function unknownLeadingFlag(word: string, topic: string, globals: GlobalFlags): UsageError {

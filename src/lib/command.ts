@@ -164,6 +164,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       useColorScheme(() => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme)
       return parsed
     } catch (error) {
+      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command line.
+      const replaced = (await import('./flag-aliases.ts')).replaceAliases(this.argv, known)
+      if (replaced.some((word, i) => word !== this.argv[i])) {
+        this.argv = replaced
+        return this.parse(options)
+      }
       const {toUsageError} = await import('./parse-error.ts')
       throw toUsageError(error as Error, this.ctor.id, this.argv, known)
     }
