@@ -2,7 +2,7 @@ import {join} from 'node:path'
 import {createGenerator} from 'ts-json-schema-generator'
 import {aboutField as aboutConsumer} from '../src/lib/consumer/config/flags.ts'
 import {CONSUMER_FIELDS} from '../src/lib/jetstream/config/consumer-fields.ts'
-import type {Fields, Kind} from '../src/lib/jetstream/config/fields.ts'
+import type {Fields, FieldKind} from '../src/lib/jetstream/config/fields.ts'
 import {SOURCE_FIELDS, STREAM_FIELDS} from '../src/lib/jetstream/config/stream-fields.ts'
 import type {About} from '../src/lib/jetstream/config/yaml.ts'
 import {aboutField as aboutStream} from '../src/lib/stream/config/flags.ts'
@@ -69,7 +69,7 @@ function refine(schema: Schema, fields: Fields, about: About): void {
 
 const withUnit = (description?: unknown) => (description ? `${description}, in nanoseconds` : 'In nanoseconds')
 
-function boundsOf(kind: Kind): Schema {
+function boundsOf(kind: FieldKind): Schema {
   if (kind === 'time') return {format: 'date-time'}
   if (kind === 'duration') return {minimum: 0}
   if (typeof kind === 'string') return {}

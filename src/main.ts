@@ -1,12 +1,12 @@
 import {load, readBuildFile} from '#loader'
 import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
-import type {Program, Session} from './lib/command.ts'
+import type {RunningProgram, Session} from './lib/command.ts'
 import {describeError, ExitCode} from './lib/errors.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
 import {leaveTerminal} from './lib/output/terminal.ts'
 import {mayHidePlugin} from './lib/plugins/first-names.ts'
 
-type Command = {execute: (id: string, argv: string[], program: Program) => Promise<number>}
+type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<number>}
 type OldForm = typeof import('./lib/bench/old-form.ts')
 type Help = typeof import('./help.ts')
 type Guide = typeof import('./guide.ts')

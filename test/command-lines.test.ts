@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {describeBuild} from '../scripts/program.mjs'
 import {BUILD, ROOT} from './support/build.ts'
-import {faultIn, invocationsIn} from './support/command-lines.ts'
+import {findFault, findInvocations} from './support/command-lines.ts'
 
 const read = (name: string) => readFileSync(join(ROOT, name), 'utf8')
 
@@ -28,8 +28,8 @@ function faultsIn(lines: {place: string; line: string}[]): string[] {
   return lines
     .filter(({line}) => line !== NO_COMMAND && !/… --/.test(line))
     .flatMap(({place, line}) =>
-      invocationsIn(line)
-        .map((words) => faultIn(words.filter((word) => !/^(…|\[.*\])$/.test(word))))
+      findInvocations(line)
+        .map((words) => findFault(words.filter((word) => !/^(…|\[.*\])$/.test(word))))
         .filter((fault) => fault !== undefined && !EXPECTED.test(fault))
         .map((fault) => `${place}: ${line.trim()}: ${fault}`),
     )

@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
 import {renderHelp} from '../src/help.ts'
 import {hasSecret, isSecretName} from '../src/lib/secrets.ts'
-import {type Command, commands, examplesOf, globalFlags, index, readBuildFile, typed} from './support/build.ts'
+import {type Command, commands, listExamples, globalFlags, index, readBuildFile, typed} from './support/build.ts'
 import {type CommandClass, commandClasses, commandWith, parseWith, requiredArgs} from './support/classes.ts'
 import {nats} from './support/cli.ts'
 import {flagReads} from './support/flag-reads.ts'
@@ -45,7 +45,7 @@ test('every argument and flag has a description', () => {
 
 test('every command has an example that runs it', () => {
   const runs = (command: Command) =>
-    examplesOf(command)
+    listExamples(command)
       .flatMap((example) => example.split(/\n|\s(?:\||&&|;|\|\|)\s/))
       .map((part) => splitWords(part))
       .filter((words) => words[0] === 'nats')

@@ -6,7 +6,7 @@ import {nats} from './support/cli.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {startServer} from './support/server.ts'
 import {installedServer} from './support/servers.ts'
-import {blocksOf, typeInto} from './support/session.ts'
+import {readCodeBlocks, typeInto} from './support/session.ts'
 import {findMissingLines, readExamples} from './support/shown-output.ts'
 
 test('the recipes of docs/cookbook.md work in their order', async () => {
@@ -25,7 +25,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   const page = readFileSync(join(ROOT, 'docs', 'cookbook.md'), 'utf8')
   const [, settings] = /`settings\.yaml`.*?```yaml\n(.*?)```/s.exec(page)!
   writeFileSync(join(home, 'settings.yaml'), settings!)
-  const recipes = blocksOf(page).flat()
+  const recipes = readCodeBlocks(page).flat()
   // Reject the messages, as soon as the stream for dead letters exists.
   const fail = `nats consumer next ORDERS BILLING --count 3 --nak --context prod
     nats consumer next ORDERS BILLING --timeout 300ms --context prod; nats stream cat DEAD_LETTERS --follow --limit 3 --context prod`

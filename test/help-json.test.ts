@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import type {FlagHelp, Program} from '../src/help-json.ts'
 import {globalFlags} from '../src/lib/flags.ts'
-import {examplesOf, listedCommands, ROOT, typed} from './support/build.ts'
+import {listExamples, listedCommands, ROOT, typed} from './support/build.ts'
 import {commandClasses} from './support/classes.ts'
 import {nats} from './support/cli.ts'
 
@@ -13,7 +13,7 @@ const find = (name: string) => program.commands.find((command) => command.name =
 test('describes every command, with its examples as typed', () => {
   expect(program).toMatchObject({format: 'nats-help/1', version: expect.stringMatching(/^\d+\.\d+\.\d+$/)})
   expect(program.commands.map(({name, examples}) => [name, examples])).toEqual(
-    listedCommands.map((command) => [typed(command), examplesOf(command)]),
+    listedCommands.map((command) => [typed(command), listExamples(command)]),
   )
 })
 

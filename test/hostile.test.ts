@@ -5,9 +5,9 @@ import {dirname, join} from 'node:path'
 import {headers} from '@nats-io/transport-node'
 import {beforeAll, expect, test} from 'vitest'
 import {signJwt} from '../src/lib/auth/jwt.ts'
-import {newKey, seedOf} from '../src/lib/auth/nkeys.ts'
+import {newKey, getSeed} from '../src/lib/auth/nkeys.ts'
 import {KINDS} from '../src/lib/events/event.ts'
-import {resultOf} from './support/bench-results.ts'
+import {createResult} from './support/bench-results.ts'
 import {commands} from './support/build.ts'
 import {nats} from './support/cli.ts'
 import {type Client, connectTo} from './support/client.ts'
@@ -264,7 +264,7 @@ const store = (() => {
     ...Object.fromEntries(
       [operator, account, user].map((key) => {
         const name = key.getPublicKey()
-        return [`keys/keys/${name[0]}/${name.slice(1, 3)}/${name}.nk`, seedOf(key)]
+        return [`keys/keys/${name[0]}/${name.slice(1, 3)}/${name}.nk`, getSeed(key)]
       }),
     ),
   }
@@ -286,7 +286,7 @@ function evilHome(): string {
   writeFileSync(join(folder, 'evil.json'), JSON.stringify(all))
   writeFileSync(join(folder, 'plain.json'), JSON.stringify({description: EVIL, url}))
   writeFileSync(join(folder, 'broken.json'), EVIL)
-  const result = resultOf('pub', undefined, {
+  const result = createResult('pub', undefined, {
     name: EVIL,
     id: EVIL,
     warnings: [EVIL],

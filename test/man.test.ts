@@ -3,7 +3,7 @@ import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {expect, test} from 'vitest'
-import {examplesOf, listedCommands, ROOT} from './support/build.ts'
+import {listExamples, listedCommands, ROOT} from './support/build.ts'
 import {findProgram} from './support/packages.ts'
 
 const execute = promisify(execFile)
@@ -32,7 +32,7 @@ test('groff prints commands unchanged, without warnings', async ({skip}) => {
   const {stdout, stderr} = await execute(groff, [...options, ...paths], {maxBuffer: 2 ** 26})
   expect(stderr).toBe('')
   const lines = new Set(stdout.split('\n').map((line) => line.trim()))
-  const examples = listedCommands.flatMap(examplesOf).flatMap((example) => example.split('\n'))
+  const examples = listedCommands.flatMap(listExamples).flatMap((example) => example.split('\n'))
   expect(examples.filter((line) => !lines.has(line.trim()))).toEqual([])
 })
 

@@ -8,7 +8,7 @@ import {temporaryFolder} from './support/lifetime.ts'
 import {startServer} from './support/server.ts'
 import {installedServer} from './support/servers.ts'
 import {findMissingLines, readExamples} from './support/shown-output.ts'
-import {terminalFor} from './support/terminal.ts'
+import {wrapInTerminal} from './support/terminal.ts'
 
 const readPage = (name: string) => readFileSync(join(ROOT, 'docs', name), 'utf8')
 
@@ -32,7 +32,7 @@ test('the index links to every page', () => {
 test('the blocks of the quick start can be pasted into a terminal, and print what it shows', async () => {
   const bin = temporaryFolder()
   symlinkSync(join(ROOT, 'bin', 'nats.js'), join(bin, 'nats'))
-  const terminal = startProgram(...terminalFor('exec bash --norc --noprofile -i', {}), {
+  const terminal = startProgram(...wrapInTerminal('exec bash --norc --noprofile -i', {}), {
     stdin: '',
     cwd: temporaryFolder(),
     env: {

@@ -1,7 +1,7 @@
 import type {Msg} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import {findType} from '../src/lib/schema/types.ts'
-import {faultsOf} from '../src/lib/schema/validate.ts'
+import {listFaults} from '../src/lib/schema/validate.ts'
 import {type Client, connectTo, type Inbox, until} from './support/client.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {startServer} from './support/server.ts'
@@ -55,7 +55,7 @@ class Checker {
 
   readonly check = (what: string, message: unknown, type: string) => {
     this.seen.add(type)
-    this.faults.push(...faultsOf(message, type).map((fault) => `${what}: ${fault}`))
+    this.faults.push(...listFaults(message, type).map((fault) => `${what}: ${fault}`))
   }
 
   /** Checks all events. Skips server statistics, which have no type. */

@@ -5,7 +5,7 @@ import {ROOT} from './support/build.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {startServer} from './support/server.ts'
 import {installedServer} from './support/servers.ts'
-import {blocksOf} from './support/session.ts'
+import {readCodeBlocks} from './support/session.ts'
 import {likeExpected, readSteps} from './support/transcript.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
@@ -25,7 +25,7 @@ const PREPARATION = `set -e
 
 test('the README shows how to try, install and test the program', () => {
   const {scripts} = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
-  const names = blocksOf(README).flatMap((lines) =>
+  const names = readCodeBlocks(README).flatMap((lines) =>
     lines.map((line) => /^npm ci && npm (?:run )?(\S+)/.exec(line)?.[1]),
   )
   expect(names).toEqual(['demo', 'install:executable', 'test'])

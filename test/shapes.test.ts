@@ -3,15 +3,15 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
 import type {Output} from '../src/help-json.ts'
-import {authWorld} from './support/auth-world.ts'
+import {createAuthFixture} from './support/auth-world.ts'
 import {index, ROOT} from './support/build.ts'
 import {nats} from './support/cli.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {NOWHERE} from './support/nowhere.ts'
-import {accountsConfig, accountsOf, startServer} from './support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from './support/server.ts'
 import {splitWords} from './support/shell-words.ts'
 import {SYSTEM, startSystem} from './support/system.ts'
-import {contentFor, furnish, populate} from './support/world.ts'
+import {createFileContent, writeExampleFiles, createExampleData} from './support/world.ts'
 
 const SHAPES: {[id: string]: Output[]} = JSON.parse(readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'))
 
@@ -310,13 +310,13 @@ async function openWorlds() {
   const [server, system, auth] = await Promise.all([
     startServer({jetstream: true, config: accountsConfig(COMMANDS.length)}),
     startSystem({clusters: {C1: 3, C2: 1}, config: (name) => `server_name: ${name}`}),
-    authWorld(),
+    createAuthFixture(),
   ])
-  const nextAccount = accountsOf(server)
+  const nextAccount = createAccountPicker(server)
   const shared = nextAccount().url
   const populations = await Promise.all([
-    populate(system.appUrl),
-    populate(shared, {letters: true, stores: true, services: true}),
+    createExampleData(system.appUrl),
+    createExampleData(shared, {letters: true, stores: true, services: true}),
   ])
 
   const run = async (line: string) => {
@@ -333,9 +333,9 @@ async function openWorlds() {
     }
     const isSystem = SYSTEM.test(line)
     const url = isSystem ? system.url : WRITES.test(line) ? nextAccount().url : shared
-    furnish(home, url)
+    writeExampleFiles(home, url)
     if (isSystem || url === shared) return execute(url)
-    const stop = await populate(url, contentFor(line))
+    const stop = await createExampleData(url, createFileContent(line))
     return execute(url).finally(stop)
   }
   return {run, close: () => Promise.all(populations.map((stop) => stop()))}

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {likeExpected, outputOf, readSteps, writeSteps} from './support/transcript.ts'
+import {likeExpected, formatOutput, readSteps, writeSteps} from './support/transcript.ts'
 
 const BLOCK = `
 Text.
@@ -25,8 +25,8 @@ test('a session keeps its text when it is read and written', () => {
 })
 
 test('the output has stdout, stderr and the exit code', () => {
-  expect(outputOf({stdout: 'a\n\n', stderr: 'b\n', code: 2})).toEqual(['a', '', '2> b', '[2]'])
-  expect(outputOf({stdout: 'a', stderr: '', code: 0})).toEqual(['a (no newline)'])
+  expect(formatOutput({stdout: 'a\n\n', stderr: 'b\n', code: 2})).toEqual(['a', '', '2> b', '[2]'])
+  expect(formatOutput({stdout: 'a', stderr: '', code: 0})).toEqual(['a (no newline)'])
 })
 
 test.each([

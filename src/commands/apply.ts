@@ -4,9 +4,9 @@ import {confirmation, examples, Flags, repeatable} from '../lib/flags.ts'
 import {isLoss} from '../lib/jetstream/loss/loss.ts'
 import {describeLoss} from '../lib/jetstream/loss/operation.ts'
 import {toJson} from '../lib/json.ts'
-import {applyChanges, type Outcome} from '../lib/manifest/apply.ts'
+import {applyChanges, type ApplyOutcome} from '../lib/manifest/apply.ts'
 import type {Change} from '../lib/manifest/change.ts'
-import {titleOf} from '../lib/manifest/defaults.ts'
+import {formatAssetTitle} from '../lib/manifest/defaults.ts'
 import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/manifest/flags.ts'
 import {planChanges} from '../lib/manifest/plan.ts'
 import {readManifests} from '../lib/manifest/read.ts'
@@ -103,16 +103,16 @@ export default class Apply extends NatsCommand {
     // Name all missing flags at once, instead of one in each run.
     const missing = [...new Set(losses.map(({stream}) => `--allow-delete ${stream}`))].join(' ')
     for (const change of losses) {
-      await this.confirm(`${titleOf(change)}: ${describeLoss(change, change)[0]}. Continue?`, {}, missing)
+      await this.confirm(`${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`, {}, missing)
     }
   }
 
-  private report({change, status, error, deleted}: Outcome): void {
-    const done = `${DONE[change.action]} ${titleOf(change)}`
+  private report({change, status, error, deleted}: ApplyOutcome): void {
+    const done = `${DONE[change.action]} ${formatAssetTitle(change)}`
     if (status === 'done' && (change.action === 'delete' || isLoss(change))) this.logDeletion(done)
     else if (status === 'done') this.log(done)
     // Interrupted changes are only counted, in the final error.
-    else if (error !== 'interrupted') this.warn(`${titleOf(change)}: ${error}`)
+    else if (error !== 'interrupted') this.warn(`${formatAssetTitle(change)}: ${error}`)
     if (deleted) this.warn(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)
   }
 }

@@ -2,9 +2,9 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {chooseDecoding} from '../lib/bodies/choose.ts'
 import {Decoder} from '../lib/bodies/decoder.ts'
 import {type DecodeFlags, decodeFlags} from '../lib/bodies/flags.ts'
-import {Browser, type Target} from '../lib/browse/browser.ts'
+import {Browser, type BrowseTarget} from '../lib/browse/browser.ts'
 import {kvBuckets, objectBuckets} from '../lib/browse/buckets.ts'
-import {forgetVariables, systemContextOf} from '../lib/browse/contexts.ts'
+import {forgetVariables, findSystemContext} from '../lib/browse/contexts.ts'
 import {streamList} from '../lib/browse/streams.ts'
 import {connectionList, serverList, serviceList} from '../lib/browse/system.ts'
 import {NatsCommand} from '../lib/command.ts'
@@ -14,7 +14,7 @@ import {withSystemLogin} from '../lib/connection/exec-login.ts'
 import type {Settings} from '../lib/connection/settings.ts'
 import {CliError, UsageError} from '../lib/errors.ts'
 import {examples, readOnly} from '../lib/flags.ts'
-import {apiOver} from '../lib/jetstream/api.ts'
+import {createApi} from '../lib/jetstream/api.ts'
 import {toJson} from '../lib/json.ts'
 import {styles} from '../lib/output/gate.ts'
 import {LiveView} from '../lib/output/live-screen.ts'
@@ -22,7 +22,7 @@ import {isInputTerminal, isOutputTerminal} from '../lib/output/terminal.ts'
 import {interval} from '../lib/server/watch.ts'
 import {runLine} from '../lib/shell/run-line.ts'
 import {globalWords, Shell} from '../lib/shell/shell.ts'
-import {exitCodeOf} from '../lib/signals.ts'
+import {toExitCode} from '../lib/signals.ts'
 import {LiveServers} from '../lib/system/live.ts'
 import type {Servers} from '../lib/system/servers.ts'
 
@@ -77,7 +77,7 @@ export default class Browse extends NatsCommand {
     // A running command gets signals from the shell.
     this.passSignals((signal) => {
       if (!live.isLent) live.end()
-      else if (!this.shell?.isRunning && signal !== 'SIGINT') process.exit(exitCodeOf(signal))
+      else if (!this.shell?.isRunning && signal !== 'SIGINT') process.exit(toExitCode(signal))
     })
     try {
       await live.run()
@@ -87,21 +87,21 @@ export default class Browse extends NatsCommand {
   }
 
   /** Connects to the context in use, or another one. */
-  private async target(context?: string): Promise<Target> {
-    const settings = await this.settingsOf(context)
+  private async target(context?: string): Promise<BrowseTarget> {
+    const settings = await this.loadSettings(context)
     const decoder = await this.decoderFor(settings.context)
     // The shell reads the context again, and keeps it. It must find the same servers as the screen shows.
     if (context === undefined) this.shell = this.shellFor(settings)
     const nc = context === undefined ? await this.connect() : await this.openOther(settings)
     if (context !== undefined) {
-      if (toJson(await this.settingsOf(context)) !== toJson(settings))
+      if (toJson(await this.loadSettings(context)) !== toJson(settings))
         throw new CliError(`context "${context}" was changed while connecting`, {hint: 'select it again'})
       forgetVariables()
       this.shell = this.shellFor(settings, context)
     }
     this.shown.push(nc)
 
-    const api = apiOver(nc, settings)
+    const api = createApi(nc, settings)
     const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
     return {
       sections: [
@@ -135,7 +135,7 @@ export default class Browse extends NatsCommand {
   }
 
   /** Opens another context. Nothing changes if that fails. */
-  private async switchTo(context: string): Promise<Target> {
+  private async switchTo(context: string): Promise<BrowseTarget> {
     const {shell} = this
     const old = [...this.shown]
     const target = await this.target(context)
@@ -149,8 +149,8 @@ export default class Browse extends NatsCommand {
   private serversOf(settings: Settings, own: Servers): Servers {
     let system: Promise<Servers> | undefined
     const connect = async () => {
-      const context = systemContextOf(settings)
-      const login = context === undefined ? withSystemLogin(settings) : await this.settingsOf(context)
+      const context = findSystemContext(settings)
+      const login = context === undefined ? withSystemLogin(settings) : await this.loadSettings(context)
       if (!login) return own
       const nc = await this.openOther(login)
       this.shown.push(nc)

@@ -2,7 +2,7 @@ import {NatsCommand} from '../lib/command.ts'
 import {UsageError} from '../lib/errors.ts'
 import {SEVERITIES} from '../lib/events/describe.ts'
 import {eventWriter} from '../lib/events/event.ts'
-import {listen, readStored, sourcesOf} from '../lib/events/follow.ts'
+import {listen, readStored, selectSources} from '../lib/events/follow.ts'
 import {duration, Flags, filterFlag, readPattern, text, withFallbacks} from '../lib/flags.ts'
 import type {Json} from '../lib/jetstream/api.ts'
 import {checkName} from '../lib/jetstream/name.ts'
@@ -65,7 +65,7 @@ export default class Events extends NatsCommand<Json> {
         'add --stream with the stream that stores the events',
       )
     const prefix = (await this.settings())['js-event-prefix']?.value
-    const sources = sourcesOf(flags, prefix)
+    const sources = selectSources(flags, prefix)
     if (sources.length === 0) throw new UsageError('no events are selected', 'add --all, --js-advisory or --subjects')
     const view = {...flags, filter: readPattern('--filter', flags.filter)}
 

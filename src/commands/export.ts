@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {NatsCommand} from '../lib/command.ts'
 import {makeFolder, replaceFile} from '../lib/files.ts'
 import {Args, examples, Flags, force, text, withFallbacks} from '../lib/flags.ts'
-import {formatOf, splitIntoFiles} from '../lib/manifest/export-files.ts'
+import {chooseExportFormat, splitIntoFiles} from '../lib/manifest/export-files.ts'
 import {
   describeRemoved,
   keepProtection,
@@ -48,7 +48,7 @@ export default class Export extends NatsCommand {
     const replaced = output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
 
     const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
-    const format = formatOf(flags.format ?? 'nats', all, this.warn, options)
+    const format = chooseExportFormat(flags.format ?? 'nats', all, this.warn, options)
     const whole = format.describe(found)
     if (output === undefined) {
       this.log(() => whole.toYaml().trimEnd())

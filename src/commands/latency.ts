@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {BenchCommand} from '../lib/bench/command.ts'
-import type {Environment} from '../lib/bench/engine.ts'
+import type {EngineEnvironment} from '../lib/bench/engine.ts'
 import {rateFlag, size} from '../lib/bench/flags.ts'
 import {type Settings, servers} from '../lib/connection/settings.ts'
 import {UsageError} from '../lib/errors.ts'
@@ -54,7 +54,7 @@ export default class Latency extends BenchCommand {
     })
   }
 
-  protected override async host(): Promise<Environment> {
+  protected override async host(): Promise<EngineEnvironment> {
     const host = await super.host()
     const connection = await this.openOther(this.other)
     return {

@@ -1,10 +1,10 @@
 import {NatsCommand} from '../lib/command.ts'
-import {type AddressResult, addressesOf, addressUrl, measureRoundTrips} from '../lib/connection/rtt.ts'
+import {type AddressResult, resolveAddresses, addressUrl, measureRoundTrips} from '../lib/connection/rtt.ts'
 import type {Settings} from '../lib/connection/settings.ts'
 import {CliError, describeError, ExitCode, UsageError} from '../lib/errors.ts'
 import {countArg, examples} from '../lib/flags.ts'
 import {duration} from '../lib/output/human.ts'
-import {type Server, urlOf} from '../lib/wire/server.ts'
+import {type Server, formatUrl} from '../lib/wire/server.ts'
 
 /** Scripts search for this text. */
 const FAILED = 'Failed to compute rtt for'
@@ -30,16 +30,16 @@ export default class Rtt extends NatsCommand {
     const result: {url: string; results: AddressResult[]}[] = []
     for (const server of servers) {
       const results: AddressResult[] = []
-      const addresses = await addressesOf(server, settings)
+      const addresses = await resolveAddresses(server, settings)
       for (const one of addresses) {
         const measured = await this.measure(one, settings, iterations)
         results.push(measured)
-        if (results.length === 1) this.log(`${urlOf(server)}:\n`)
+        if (results.length === 1) this.log(`${formatUrl(server)}:\n`)
         // With a single address, the error at the end of the command has the cause.
         this.report(measured, iterations, servers.length * addresses.length > 1)
         if (results.length === addresses.length) this.log()
       }
-      result.push({url: urlOf(server), results})
+      result.push({url: formatUrl(server), results})
     }
 
     const silent = result.filter(({results}) => results.every((one) => 'error' in one))
@@ -49,7 +49,7 @@ export default class Rtt extends NatsCommand {
       throw new CliError(message, {exitCode: ExitCode.Partial, result})
     }
     const {message, exitCode, hint} = describeError(this.firstFailure)
-    const failure = servers.length > 1 ? 'no server responded' : `${FAILED} ${urlOf(servers[0]!)}: ${message}`
+    const failure = servers.length > 1 ? 'no server responded' : `${FAILED} ${formatUrl(servers[0]!)}: ${message}`
     throw new CliError(failure, {exitCode, hint, result})
   }
 

@@ -8,10 +8,10 @@ import {openStdin, readLines} from '../lib/message/stdin.ts'
 import type {LineEditor} from '../lib/output/line-editor.ts'
 import {writeError} from '../lib/output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from '../lib/output/terminal.ts'
-import {editorFor, remember, savedForm} from '../lib/shell/history.ts'
+import {createLineEditor, remember, savedForm} from '../lib/shell/history.ts'
 import {globalWords, Shell} from '../lib/shell/shell.ts'
 import {CommandReader} from '../lib/shell/syntax.ts'
-import {exitCodeOf} from '../lib/signals.ts'
+import {toExitCode} from '../lib/signals.ts'
 
 const MAX_LINE_BYTES = 64 * 1024 * 1024
 
@@ -49,7 +49,7 @@ export default class ShellCommand extends NatsCommand {
     })
     // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a prompt.
     this.passSignals((signal) => {
-      if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) process.exit(exitCodeOf(signal))
+      if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) process.exit(toExitCode(signal))
     })
     try {
       if (isInteractive) await this.prompt(shell)
@@ -65,7 +65,7 @@ export default class ShellCommand extends NatsCommand {
     writeError(GREETING)
     for (let isOpen = true; isOpen; ) {
       const {context, place} = shell
-      const editor = editorFor(shell)
+      const editor = createLineEditor(shell)
       this.editor = editor
       // Each context has its own prompt and history.
       while (isOpen && shell.place === place) {
@@ -77,7 +77,7 @@ export default class ShellCommand extends NatsCommand {
           if (saved) editor.keep(saved)
           isOpen = (await editor.lend(() => shell.run(command))) !== 'exit'
         }
-        if (shell.signal && shell.signal !== 'SIGINT') throw new Exit(exitCodeOf(shell.signal))
+        if (shell.signal && shell.signal !== 'SIGINT') throw new Exit(toExitCode(shell.signal))
         isOpen &&= !editor.isClosed
       }
       editor.close()
@@ -95,7 +95,7 @@ export default class ShellCommand extends NatsCommand {
       if (failedSwitch !== undefined && !/^\s*(#|$)/.test(command)) throw switchError(failedSwitch)
       const code = await shell.run(command)
       if (shell.hasFailedSwitch) failedSwitch = begun
-      if (shell.signal) throw new Exit(exitCodeOf(shell.signal))
+      if (shell.signal) throw new Exit(toExitCode(shell.signal))
       for (const text of shell.ignoredChanges()) this.warn(text)
       if (code === 'exit' || code === 0) return code
       failed++

@@ -13,7 +13,7 @@ import {
 } from '../lib/subscribe/flags.ts'
 import {type LimitOptions, Reception, type ReceptionOptions} from '../lib/subscribe/reception.ts'
 import {openSink} from '../lib/subscribe/sinks.ts'
-import {type MessageLine, messageOf, type Sink} from '../lib/subscribe/writers.ts'
+import {type MessageLine, toMessage, type MessageSink} from '../lib/subscribe/writers.ts'
 import {inboxPrefix} from '../lib/wire/internals.ts'
 
 type Filter = NonNullable<LimitOptions['isWanted']>
@@ -55,7 +55,7 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     const output = new OutputStream()
     const acknowledger = mayAcknowledge(flags) ? await this.openAcknowledger(flags) : undefined
     const {filter} = printing
-    const isWanted: Filter | undefined = filter && ((frame, delivered) => filter.matches(messageOf(frame), delivered))
+    const isWanted: Filter | undefined = filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered))
     const {sink, result} = await openSink(flags, printing, output, this.warn, acknowledger)
 
     const reading = readsStream(flags)
@@ -67,7 +67,7 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     return result?.()
   }
 
-  private async receive(given: string[], flags: SubscribeFlags, sink: Sink, isWanted?: Filter): Promise<void> {
+  private async receive(given: string[], flags: SubscribeFlags, sink: MessageSink, isWanted?: Filter): Promise<void> {
     const nc = await this.connect()
     const prefix = inboxPrefix(nc)
     const plan: ReceptionOptions = {
@@ -83,7 +83,7 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     await new Reception(plan, sink, {ready, warn: this.warn}).run(nc, this.interrupt)
   }
 
-  private async read(subjects: string[], flags: SubscribeFlags, sink: Sink, isWanted?: Filter): Promise<void> {
+  private async read(subjects: string[], flags: SubscribeFlags, sink: MessageSink, isWanted?: Filter): Promise<void> {
     const {readStream} = await import('../lib/subscribe/stream/read.ts')
     const log = {notice: writesFiles(flags) ? () => {} : this.notice, warn: this.warn}
     await readStream(await this.jetstream(), subjects, flags, sink, this.interrupt, log, isWanted)

@@ -6,8 +6,8 @@ import {showLive} from '../lib/output/live-screen.ts'
 import {
   firstConnections,
   HostNames,
-  type Reading,
-  readerOf,
+  type TopReading,
+  createTopReader,
   renderDelimited,
   renderTop,
   SORT_ORDERS,
@@ -52,14 +52,14 @@ export default class Top extends NatsCommand {
     const {timeout} = await this.settings()
     const servers = await this.servers()
     const name = args.name ?? (await onlyServer(servers))
-    const read = readerOf(servers, await this.connect(), timeout.value, name)
+    const read = createTopReader(servers, await this.connect(), timeout.value, name)
     const next = async () => {
       const options = {subscriptions: view.subs, sort: view.sort, limit: Math.max(conns, PAGE)}
       const reading = await read(options)
       if (view.lookup) await hosts.find(reading.connections)
       return reading
     }
-    const shown = (reading: Reading) => ({
+    const shown = (reading: TopReading) => ({
       ...reading,
       connections: firstConnections(reading.connections, view.sort, conns),
     })

@@ -6,7 +6,7 @@ import {
   interval,
   NO_TRAFFIC,
   showTraffic,
-  type Traffic as Total,
+  type WatchedTraffic as Total,
   trafficRate,
   WatchCommand,
 } from '../lib/server/watch.ts'

@@ -1,14 +1,14 @@
 import {isSystem, selectedOperator} from '../lib/auth/select.ts'
-import {type Account, accountsOf, ignoreBroken, operators, rolesOf, usersOf} from '../lib/auth/store.ts'
+import {type Account, listAccounts, ignoreBroken, operators, listRoles, listUsers} from '../lib/auth/store.ts'
 import type {Candidate} from '../lib/completion/shells.ts'
-import type {Given} from './line.ts'
+import type {GivenWords} from './line.ts'
 
 /** The accounts of the operator on the command line or the selected one, or all accounts. */
-function accounts({'--operator': flag, operator: arg, account}: Given): Account[] {
+function accounts({'--operator': flag, operator: arg, account}: GivenWords): Account[] {
   const wanted = [flag, arg].flat().at(-1) ?? selectedOperator()
   const all = operators(ignoreBroken)
   const chosen = all.filter(({name}) => name === wanted)
-  const found = (chosen.length > 0 ? chosen : all).flatMap((operator) => accountsOf(operator, ignoreBroken))
+  const found = (chosen.length > 0 ? chosen : all).flatMap((operator) => listAccounts(operator, ignoreBroken))
   const named = found.filter(({name}) => account?.includes(name))
   return named.length > 0 ? named : found
 }
@@ -16,17 +16,17 @@ function accounts({'--operator': flag, operator: arg, account}: Given): Account[
 /** Names in the store of operators, accounts and users. */
 export const authNames = {
   operator: (): Candidate[] => operators(ignoreBroken).map(({name, claims}) => ({value: name, about: claims.sub})),
-  'auth account': (given: Given): Candidate[] =>
+  'auth account': (given: GivenWords): Candidate[] =>
     accounts({...given, account: []}).map((account) => ({
       value: account.name,
       about: isSystem(account) ? 'system account' : `${account.operator.name}`,
     })),
-  user: (given: Given): Candidate[] =>
+  user: (given: GivenWords): Candidate[] =>
     accounts(given).flatMap((account) =>
-      usersOf(account, ignoreBroken).map(({name}) => ({value: name, about: `account ${account.name}`})),
+      listUsers(account, ignoreBroken).map(({name}) => ({value: name, about: `account ${account.name}`})),
     ),
-  role: (given: Given): Candidate[] =>
+  role: (given: GivenWords): Candidate[] =>
     accounts(given).flatMap((account) =>
-      rolesOf(account).map(({role, description}) => ({value: role, about: description})),
+      listRoles(account).map(({role, description}) => ({value: role, about: description})),
     ),
 }

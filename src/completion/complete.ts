@@ -2,8 +2,8 @@ import {type Candidate, shells} from '../lib/completion/shells.ts'
 import {sanitize} from '../lib/output/gate.ts'
 import {flush, write} from '../lib/output/stdout.ts'
 import {listPlugins, type Plugin} from '../lib/plugins/find.ts'
-import {kindOf, type Question} from './kinds.ts'
-import {type Line, readLine} from './line.ts'
+import {findNameKind, type NameQuery} from './kinds.ts'
+import {type CommandLine, readLine} from './line.ts'
 import type {names} from './names.ts'
 
 /** Reads a file of the build: `help/publish.json`. */
@@ -52,7 +52,7 @@ async function forGoClient(args: string[], readFile: ReadFile, live: typeof name
 export async function findCandidates(
   words: string[],
   readFile: ReadFile,
-  names: (question: Question) => Promise<Candidate[]>,
+  names: (question: NameQuery) => Promise<Candidate[]>,
 ): Promise<Candidate[] | 'files' | 'folders'> {
   const read = (name: string) => JSON.parse(readFile(`${name}.json`))
   const {root} = read('index')
@@ -67,7 +67,7 @@ export async function findCandidates(
   if (declared.options) return select(declared.options, word, lead)
 
   const {name, helpValue} = declared
-  const kind = kindOf(node.id, name, helpValue)
+  const kind = findNameKind(node.id, name, helpValue)
   if (kind === 'file') return 'files'
   if (kind === 'folder') return 'folders'
   if (kind === 'topic') return select(commandsFor({...line, node: root}, []), word)
@@ -79,7 +79,7 @@ export async function findCandidates(
 }
 
 /** Commands, topics and plugins that can follow; their aliases only if no name matches. */
-function commandsFor({node, word}: Line, plugins: Plugin[]): Candidate[] {
+function commandsFor({node, word}: CommandLine, plugins: Plugin[]): Candidate[] {
   const shown = Object.entries(node.children).filter(([, {hidden}]) => !hidden)
   const named = [
     ...shown.map(([value, {summary: about}]) => ({value, about})),
@@ -90,7 +90,7 @@ function commandsFor({node, word}: Line, plugins: Plugin[]): Candidate[] {
 }
 
 /** Flags that can still be given. `--no-…` is offered after `--n`. */
-function flagsFor({flags, given, word, command}: Line): Candidate[] {
+function flagsFor({flags, given, word, command}: CommandLine): Candidate[] {
   const isGiven = (name: string) =>
     given[`--${name}`]?.some((value) => value !== false) || given[`--${name.replace(/^no-/, '')}`]?.includes(false)
   const pairs = (command?.contradictions ?? []).flatMap(Object.entries) as [string, string[]][]

@@ -1,4 +1,4 @@
-import type {Given} from './line.ts'
+import type {GivenWords} from './line.ts'
 
 /**
  * The kinds of names that can be completed, each with the arguments (`stream`) and flags (`--peer`) that take them. An
@@ -55,16 +55,16 @@ const PLACES = {
   endpoint: 'endpoint',
   folder: 'stream:restore file, dir, directory, target, FOLDER, DIRECTORY',
 }
-type Kind = keyof typeof PLACES
+type NameKind = keyof typeof PLACES
 
 const KINDS = new Map(
   Object.entries(PLACES).flatMap(([kind, places]) =>
-    places.split(',').map((place) => [place.trim(), kind as Kind] as const),
+    places.split(',').map((place) => [place.trim(), kind as NameKind] as const),
   ),
 )
 
 /** The kind of names to complete, the word at the cursor, and the other arguments and flags. */
-export type Question = {kind: Exclude<Kind, 'file' | 'folder' | 'topic' | 'new'>; word: string; given: Given}
+export type NameQuery = {kind: Exclude<NameKind, 'file' | 'folder' | 'topic' | 'new'>; word: string; given: GivenWords}
 
 /**
  * The kind of names that an argument (`stream`) or the value of a flag (`--mirror`, in help `STREAM`) takes.
@@ -72,7 +72,7 @@ export type Question = {kind: Exclude<Kind, 'file' | 'folder' | 'topic' | 'new'>
  * @param id the command, such as `stream:cluster:step-down`
  * @returns undefined for other text
  */
-export function kindOf(id = '', name: string, helpValue = name): Kind | undefined {
+export function findNameKind(id = '', name: string, helpValue = name): NameKind | undefined {
   const words = id.split(':')
   const places = words.map((_, i) => `${words.slice(0, words.length - i).join(':')} `)
   const keys = [...places, ''].flatMap((place) => [place + name, place + helpValue])

@@ -4,17 +4,17 @@ import {flagTableWithAliases} from '../lib/flag-aliases.ts'
 import {flagTable, flagWord} from '../lib/flag-words.ts'
 
 /** Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans. */
-export type Given = {[name: string]: (string | boolean)[]}
+export type GivenWords = {[name: string]: (string | boolean)[]}
 
 /** A command line up to the cursor. */
-export type Line = {
+export type CommandLine = {
   /** The command or topic. */
   node: Node
   /** Undefined for a topic. */
   command?: Command
   /** The flags of the command, followed by the global ones. */
   flags: Flag[]
-  given: Given
+  given: GivenWords
   /** The word at the cursor, without `lead`. */
   word: string
   /** Text before the value in the same word: `--context=`. */
@@ -33,9 +33,9 @@ export type Line = {
  * @param words the words after the program's name; the last one may be empty
  * @param help reads the help of a command, or of the global flags: `stream/info`, `global-flags`
  */
-export function readLine(words: string[], root: Node, help: (name: string) => unknown): Line {
+export function readLine(words: string[], root: Node, help: (name: string) => unknown): CommandLine {
   const globalFlags = help('global-flags') as Record<string, Flag>
-  const given: Given = {}
+  const given: GivenWords = {}
   const give = (name: string, value: string | boolean) => {
     given[name] = [...(given[name] ?? []), value]
   }

@@ -6,10 +6,10 @@ import {contextInUse} from '../lib/connection/context/store.ts'
 import {withSystemLogin} from '../lib/connection/exec-login.ts'
 import {resolveSettings, type Settings, withServersOfNsc} from '../lib/connection/settings.ts'
 import {makeFolder, writeWhole} from '../lib/files.ts'
-import {apiOver, type JetStreamApi} from '../lib/jetstream/api.ts'
+import {createApi, type JetStreamApi} from '../lib/jetstream/api.ts'
 import {Bucket} from '../lib/jetstream/bucket/keys.ts'
 import {bucketNames, KV, OBJECT} from '../lib/jetstream/bucket/kind.ts'
-import {peersOf} from '../lib/jetstream/cluster-info.ts'
+import {listPeers} from '../lib/jetstream/cluster-info.ts'
 import {consumerInfo} from '../lib/jetstream/consumers.ts'
 import {streamInfo, streamNames, subjectPages} from '../lib/jetstream/streams.ts'
 import {scanKeys} from '../lib/kv/scan.ts'
@@ -19,9 +19,9 @@ import {type Info, Services, withLabels} from '../lib/service/services.ts'
 import type {Answer} from '../lib/system/answer.ts'
 import {conform} from '../lib/system/conform.ts'
 import {LiveServers} from '../lib/system/live.ts'
-import type {Kind as Monitored} from '../lib/system/servers.ts'
-import type {Question} from './kinds.ts'
-import type {Given} from './line.ts'
+import type {EndpointKind as Monitored} from '../lib/system/servers.ts'
+import type {NameQuery} from './kinds.ts'
+import type {GivenWords} from './line.ts'
 
 /** Maximum time that the user waits after pressing Tab. */
 const MAX_WAIT_MS = 400
@@ -31,7 +31,7 @@ const DAY_MS = 86_400_000
 
 /** Kinds of names that only a server knows. */
 type LiveKind = Exclude<
-  Question['kind'],
+  NameQuery['kind'],
   'context' | 'server' | 'plugin' | 'schema' | 'error' | 'operator' | 'auth account' | 'user' | 'role'
 >
 
@@ -44,7 +44,7 @@ const SYSTEM_KINDS: LiveKind[] = ['member', 'cluster', 'account']
  *
  * @throws UsageError for invalid connection settings
  */
-export async function liveNames(kind: LiveKind, {word, given}: Question): Promise<string[]> {
+export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promise<string[]> {
   const options = Object.entries(given).filter(([name]) => name.startsWith('--'))
   const flags = Object.fromEntries(options.map(([name, values]) => [name.slice(2), values.at(-1)]))
   const settings = resolveSettings(flags, process.env, contextInUse(flags))
@@ -64,7 +64,7 @@ export async function liveNames(kind: LiveKind, {word, given}: Question): Promis
 type Place = ReturnType<typeof placeOf>
 
 /** The names on the command line that the requests need. */
-function placeOf(word: string, given: Given) {
+function placeOf(word: string, given: GivenWords) {
   const first = (...names: string[]) => names.flatMap((name) => given[name] ?? [])[0] as string | undefined
   return {
     stream: first('stream', '--stream'),
@@ -85,7 +85,7 @@ async function requestNames(settings: Settings, kind: LiveKind, place: Place, fo
   const complete = await withServersOfNsc({...settings, timeout})
   const system = SYSTEM_KINDS.includes(kind) ? withSystemLogin(complete) : undefined
   const connection = await openConnection(system ?? complete, {warn: () => {}})
-  await lists[kind](apiOver(connection, complete), place, (name) => void found.add(name))
+  await lists[kind](createApi(connection, complete), place, (name) => void found.add(name))
   return true
 }
 
@@ -115,7 +115,7 @@ const lists: Record<LiveKind, List> = {
   peer: async (api, {stream = ''}, add) => {
     const {cluster} = await streamInfo(api, stream)
     add(cluster?.leader ?? '')
-    for (const {name} of peersOf(cluster)) add(name)
+    for (const {name} of listPeers(cluster)) add(name)
   },
   subject: async (api, {stream, filter}, add) => {
     // Listing the subjects of all streams is expensive for the server.

@@ -3,7 +3,7 @@ import {listContexts} from '../lib/connection/context/store.ts'
 import {isSystemStream} from '../lib/jetstream/name.ts'
 import {listPlugins} from '../lib/plugins/find.ts'
 import {maskUrls} from '../lib/secrets.ts'
-import type {Question} from './kinds.ts'
+import type {NameQuery} from './kinds.ts'
 
 /** Names from the configuration and this program. */
 const local = {
@@ -26,14 +26,14 @@ const local = {
     return readErrorCodes().map(({error_code, description}) => ({value: `${error_code}`, about: description}))
   },
 }
-const isLocal = (kind: Question['kind']): kind is keyof typeof local => kind in local
+const isLocal = (kind: NameQuery['kind']): kind is keyof typeof local => kind in local
 
 /** Kinds of names in the store of operators. The code that reads the store is loaded only for them. */
 const inStore = ['operator', 'auth account', 'user', 'role'] as const
-const isInStore = (kind: Question['kind']): kind is (typeof inStore)[number] => inStore.some((known) => known === kind)
+const isInStore = (kind: NameQuery['kind']): kind is (typeof inStore)[number] => inStore.some((known) => known === kind)
 
 /** Returns the existing names of a kind, or none if they cannot be read. */
-export async function names(question: Question): Promise<Candidate[]> {
+export async function names(question: NameQuery): Promise<Candidate[]> {
   try {
     const {kind} = question
     if (isLocal(kind)) return await local[kind]()

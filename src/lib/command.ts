@@ -8,7 +8,7 @@ import type {DecodeFlags, PrintFlags} from './bodies/flags.ts'
 import type {Printing} from './bodies/printing.ts'
 import type {SchemaOptions} from './bodies/schemas.ts'
 import {config} from './config.ts'
-import {Connections, type Pool} from './connection/connections.ts'
+import {Connections, type ConnectionPool} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
 import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './errors.ts'
@@ -41,7 +41,7 @@ type Loose = any
 export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
 
 /** Information about the program for commands such as `cheat`. */
-export type Program = {
+export type RunningProgram = {
   /** `names` maps aliases to names. */
   commands: {children: Record<string, Topic>; names: Record<string, string>}
   /** Reads a file of the build, such as the help of a command. */
@@ -56,7 +56,7 @@ export type Program = {
 }
 
 /** The session of `nats shell`, which its commands share. */
-export type Session = Pool & {
+export type Session = ConnectionPool & {
   /** Runs a command line in its own process. */
   runApart(argv: string[]): Promise<number>
 }
@@ -73,7 +73,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** The meaning of exit codes that differ from the general ones. */
   static exitCodes?: {[code: number]: string}
 
-  protected static program?: Program
+  protected static program?: RunningProgram
 
   /** Read-only contexts refuse to connect, unless this is `reads`. */
   abstract readonly impact: Impact
@@ -96,7 +96,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /** Runs the command `id` (`context:add`) with its arguments. Never throws. @returns the exit code */
-  static async execute(id: string, argv: string[], program?: Program): Promise<number> {
+  static async execute(id: string, argv: string[], program?: RunningProgram): Promise<number> {
     NatsCommand.id = id
     NatsCommand.program = program
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
@@ -139,10 +139,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const described = describeError(error)
     const {printError} = await import('./output/stdout.ts')
     await printError(described, this.globals.trace)
-    return this.exitCodeOf(described)
+    return this.toExitCode(described)
   }
 
-  protected exitCodeOf({exitCode}: Described): number {
+  protected toExitCode({exitCode}: Described): number {
     return exitCode
   }
 
@@ -203,7 +203,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   protected async jetstream(): Promise<JetStreamApi> {
-    return apiOver(await this.connect(), await this.settings())
+    return createApi(await this.connect(), await this.settings())
   }
 
   /**
@@ -264,14 +264,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    *
    * @throws NotFoundError (3) if the context does not exist
    */
-  protected async jetstreamOf(name: string): Promise<JetStreamApi> {
-    const settings = await this.settingsOf(name)
-    return apiOver(await this.openOther(settings), settings)
+  protected async connectJetStream(name: string): Promise<JetStreamApi> {
+    const settings = await this.loadSettings(name)
+    return createApi(await this.openOther(settings), settings)
   }
 
   /** A connection to another context. @throws NotFoundError (3) if the context does not exist */
   protected async connectTo(name: string): Promise<NatsConnection> {
-    return this.openOther(await this.settingsOf(name))
+    return this.openOther(await this.loadSettings(name))
   }
 
   /** Opens another connection, which is closed at the end of the command. */
@@ -284,8 +284,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    *
    * @throws NotFoundError (3) if the context does not exist
    */
-  protected settingsOf(name?: string): Promise<Settings> {
-    return name === undefined ? this.settings() : this.connections.settingsOf(name)
+  protected loadSettings(name?: string): Promise<Settings> {
+    return name === undefined ? this.settings() : this.connections.loadSettings(name)
   }
 
   /**
@@ -437,6 +437,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 }
 
-async function apiOver(connection: NatsConnection, settings: Settings): Promise<JetStreamApi> {
-  return (await import('./jetstream/api.ts')).apiOver(connection, settings)
+async function createApi(connection: NatsConnection, settings: Settings): Promise<JetStreamApi> {
+  return (await import('./jetstream/api.ts')).createApi(connection, settings)
 }

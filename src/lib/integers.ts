@@ -23,7 +23,7 @@ export function parseInteger(text: string): Integer | undefined {
 export const isInteger = (value: unknown): value is Integer => typeof value === 'bigint' || Number.isInteger(value)
 
 /** The value of a numeric field in a response, or 0. */
-export const integerOf = (value: unknown): Integer => (isInteger(value) ? value : 0)
+export const readInteger = (value: unknown): Integer => (isInteger(value) ? value : 0)
 
 export function plus(a: Integer, b: Integer): Integer {
   // Numbers are much faster than bigints, and this runs for every message read.

@@ -2,13 +2,13 @@ import {UsageError} from './errors.ts'
 
 export const ALL = Symbol('all members')
 /** A member, an element, or all of them. */
-export type Step = string | number | typeof ALL
+export type PathStep = string | number | typeof ALL
 
 /** `.name`, `[3]`, `[-1]`, `["any name"]`, `.*` or `[*]`. */
 const STEP =
   /\.?\*|\.?\[\*\]|\.?\[(-?\d+)\]|\.?\[("(?:[^"\\\u0000-\u001f]|\\["\\/bfnrt]|\\u[\dA-Fa-f]{4})*")\]|\.([^.[\]*"\s]+)/gy
 
-function toStep([, index, quoted, name]: RegExpMatchArray): Step {
+function toStep([, index, quoted, name]: RegExpMatchArray): PathStep {
   if (index !== undefined) return Number(index)
   if (quoted !== undefined) return JSON.parse(quoted)
   return name ?? ALL
@@ -27,11 +27,11 @@ export function compileJsonPath(path: string, where = '--json-path'): (document:
   return (document) => followPath(document, steps)
 }
 
-export const followPath = (document: unknown, steps: Step[]): unknown[] =>
+export const followPath = (document: unknown, steps: PathStep[]): unknown[] =>
   steps.reduce<unknown[]>((found, step) => found.flatMap((value) => enter(value, step)), [document])
 
 /** @throws UsageError for an invalid path */
-export function parseJsonPath(path: string, where: string): Step[] {
+export function parseJsonPath(path: string, where: string): PathStep[] {
   const rest = path.replace(/^\$/, '').replace(/^\.$/, '')
   const text = /^[.[]|^$/.test(rest) ? rest : `.${rest}`
   const pieces = [...text.matchAll(STEP)]
@@ -44,7 +44,7 @@ export function parseJsonPath(path: string, where: string): Step[] {
   return pieces.map(toStep)
 }
 
-function enter(value: unknown, step: Step): unknown[] {
+function enter(value: unknown, step: PathStep): unknown[] {
   if (typeof value !== 'object' || value === null) return []
   if (step === ALL) return Object.values(value)
   if (Array.isArray(value)) {

@@ -13,12 +13,12 @@ const CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
 /** The signals that commands handle. */
 export const SIGNALS = Object.keys(CODES) as (keyof typeof CODES)[]
 
-export const exitCodeOf = (signal: NodeJS.Signals): number => CODES[signal as keyof typeof CODES]
+export const toExitCode = (signal: NodeJS.Signals): number => CODES[signal as keyof typeof CODES]
 
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */
 export class Interrupted extends CliError {
   constructor(signal: keyof typeof CODES) {
-    super('interrupted', {exitCode: exitCodeOf(signal)})
+    super('interrupted', {exitCode: toExitCode(signal)})
   }
 }
 

@@ -134,7 +134,7 @@ export function nanoTime(time: bigint): string {
  * The reverse of nanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone begin at midnight in
  * UTC.
  */
-export function nanosecondsOf(text: string): bigint | undefined {
+export function parseNanoTime(text: string): bigint | undefined {
   const time = toRfc3339(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text)
   if (time === undefined) return undefined
   const [seconds = '', fraction = ''] = time.replace('Z', '').split('.')

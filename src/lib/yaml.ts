@@ -104,9 +104,9 @@ function failed(at: number, message: string): Document.Parsed {
 }
 
 /** A YAML value with its offset for errors. The node is null for a key without a value. */
-export type Value = {node: Node | null; at: number}
+export type YamlValue = {node: Node | null; at: number}
 /** `keyAt` is the offset of the key. */
-export type Entry = Value & {key: string; keyAt: number}
+export type YamlEntry = YamlValue & {key: string; keyAt: number}
 
 /** Further errors are only counted. */
 const MAX_SHOWN = 10
@@ -144,11 +144,11 @@ export class YamlDocument {
     return new YamlDocument(text, file, hint, parseYamlDocuments)
   }
 
-  get root(): Value {
+  get root(): YamlValue {
     return this.roots[0]!
   }
 
-  get roots(): Value[] {
+  get roots(): YamlValue[] {
     return this.documents.map(({contents}) => ({node: contents, at: contents?.range?.[0] ?? 0}))
   }
 
@@ -189,13 +189,13 @@ export class YamlDocument {
    *
    * @param what names the mapping
    */
-  entries({node, at}: Value, what: string): Map<string, Entry> {
-    const entries = new Map<string, Entry>()
+  entries({node, at}: YamlValue, what: string): Map<string, YamlEntry> {
+    const entries = new Map<string, YamlEntry>()
     if (!isMap<Node, Node | null>(node)) {
       this.fault(at, `${what} is written as lines of NAME: VALUE`)
       return entries
     }
-    const merged: Value[] = []
+    const merged: YamlValue[] = []
     for (const {key: keyNode, value} of node.items) {
       const keyAt = keyNode.range?.[0] ?? at
       const key = isScalar(keyNode) ? String(keyNode.value) : ''
@@ -214,33 +214,33 @@ export class YamlDocument {
    *
    * @param example a valid list; without one, the list may be empty
    */
-  items({node, at}: Value, name: string, example?: string): Value[] {
+  items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
     if (!isSeq<Node | null>(node)) this.fault(at, `${name} is a list, for example ${example ?? '[a, b]'}`)
     else if (node.items.length === 0 && example) this.fault(at, `${name} is empty`)
     else return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
     return []
   }
 
-  isList({node}: Value): boolean {
+  isList({node}: YamlValue): boolean {
     return isSeq(node)
   }
 
-  isMapping({node}: Value): boolean {
+  isMapping({node}: YamlValue): boolean {
     return isMap(node)
   }
 
   /** Whether the value is missing, `null` or `~`. These words in quotes are texts. */
-  isNull({node}: Value): boolean {
+  isNull({node}: YamlValue): boolean {
     return node === null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/i.test(String(node.value)))
   }
 
   /** Whether the value is missing or an empty text. */
-  isBlank({node}: Value): boolean {
+  isBlank({node}: YamlValue): boolean {
     return isEmpty(node)
   }
 
   /** Returns the text of a single value. For any other value, adds an error and returns undefined. */
-  text({node, at}: Value, name: string, {mayBeEmpty = false} = {}): string | undefined {
+  text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
     const tag = node?.tag
     if (isSeq(node)) this.fault(at, `${name} is one value, not a list`)
     else if (isMap(node)) this.fault(at, `${name} is one value, not a mapping`)
@@ -253,7 +253,7 @@ export class YamlDocument {
   }
 
   /** Returns the value if it is one of `known`. Otherwise adds an error and returns undefined. */
-  oneOf<T extends string>(value: Value, name: string, known: readonly T[]): T | undefined {
+  oneOf<T extends string>(value: YamlValue, name: string, known: readonly T[]): T | undefined {
     const text = this.text(value, name)
     const found = known.find((one) => one === text)
     if (found || text === undefined) return found
@@ -268,7 +268,7 @@ export class YamlDocument {
    * @param what the owner of the keys: `a stage`
    * @param others describes the known keys, if there are not too many
    */
-  checkKeys(entries: Map<string, Entry>, known: readonly string[], what: string, others = list(known)): void {
+  checkKeys(entries: Map<string, YamlEntry>, known: readonly string[], what: string, others = list(known)): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
       const near = nearest(key, [...known])
@@ -308,7 +308,7 @@ export const list = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 
 /** The parts of a flag's declaration that are needed to read its value from a file. */
-export type Flag = {
+export type YamlFlag = {
   type: 'boolean' | 'option'
   aliases?: string[]
   multiple?: boolean
@@ -317,7 +317,7 @@ export type Flag = {
 }
 
 /** Returns the value of a field that corresponds to a flag. If it is invalid, adds an error and returns undefined. */
-export async function flagValue(document: YamlDocument, field: Entry, flag: Flag): Promise<unknown> {
+export async function flagValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
   const {key} = field
   if (flag.multiple) {
     const items = document.isList(field) ? document.items(field, key, '[a, b]') : [field]
@@ -327,7 +327,7 @@ export async function flagValue(document: YamlDocument, field: Entry, flag: Flag
   return oneValue(document, field, flag)
 }
 
-async function oneValue(document: YamlDocument, field: Entry, flag: Flag): Promise<unknown> {
+async function oneValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
   const {key, at} = field
   const text = document.text(field, key)
   if (text === undefined) return undefined
@@ -364,7 +364,7 @@ const inFields = ({detail, hint}: UsageError) =>
  */
 export function validFields<T>(
   document: YamlDocument,
-  fields: Map<string, Entry>,
+  fields: Map<string, YamlEntry>,
   at: number,
   make: () => T,
 ): T | undefined {

@@ -4,12 +4,12 @@ import type {Msg} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
 import {type Client, connectTo, until} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, accountsOf, startServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../support/server.ts'
 
 const config = `jetstream: enabled\n${accountsConfig(20)}`
 
 /** A folder with `a.yaml`, and an account. */
-async function repository({url, nats}: ReturnType<ReturnType<typeof accountsOf>>, text = '') {
+async function repository({url, nats}: ReturnType<ReturnType<typeof createAccountPicker>>, text = '') {
   const cwd = temporaryFolder()
   const write = (content: string) => writeFileSync(join(cwd, 'a.yaml'), content)
   write(text)
@@ -76,7 +76,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   })
 })
 
-const next = accountsOf(await startServer({config}))
+const next = createAccountPicker(await startServer({config}))
 
 test('reports bucket settings with their names in files, and counts deleted values', async () => {
   const {write, run} = await repository(next())
@@ -191,7 +191,7 @@ describe('--recreate', () => {
     const server = await startServer({
       config: `jetstream: enabled\naccounts { ${account('A1', 2)}, ${account('A2', 1)} }`,
     })
-    const nextLimited = accountsOf(server)
+    const nextLimited = createAccountPicker(server)
     for (const code of [0, 9]) {
       const {client, write, run} = await repository(nextLimited())
       await client.createStream('S', {max_bytes: 8_000_000})

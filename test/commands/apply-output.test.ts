@@ -2,9 +2,9 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, accountsOf, startServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../support/server.ts'
 
-const next = accountsOf(await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}))
+const next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}))
 
 /** A shell script that runs a command after the reader of its stdout has exited. */
 const withoutReader = (command: string) =>

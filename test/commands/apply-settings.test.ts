@@ -3,13 +3,13 @@ import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
 import {type Client, connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, accountsOf, startServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../support/server.ts'
 
 const SECOND = 1e9
 
-let next: ReturnType<typeof accountsOf>
+let next: ReturnType<typeof createAccountPicker>
 beforeAll(async () => {
-  next = accountsOf(await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}))
+  next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}))
 })
 
 /** An account, and functions that apply or compare a file with this text. */

@@ -8,9 +8,9 @@ import {STREAM_FIELDS} from '../../src/lib/jetstream/config/stream-fields.ts'
 import {ROOT} from '../support/build.ts'
 import type {Client} from '../support/client.ts'
 import {connectTo} from '../support/client.ts'
-import {startDam} from '../support/dam.ts'
+import {startHoldingProxy} from '../support/dam.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, accountsOf, startServer, type TestServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer, type TestServer} from '../support/server.ts'
 
 const SECOND = 1e9
 
@@ -230,9 +230,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
 })
 
 describe('apply', () => {
-  let next: ReturnType<typeof accountsOf>
+  let next: ReturnType<typeof createAccountPicker>
   beforeAll(async () => {
-    next = accountsOf(await startServer({config: `jetstream: enabled\n${accountsConfig(30)}`}))
+    next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(30)}`}))
   })
 
   /** An account, and a function that writes a file for it. */
@@ -284,7 +284,7 @@ describe('apply', () => {
     const {run, json, start, url} = await repository({'a.yaml': `streams: [${names.join(', ')}]`})
     const link = new URL(url)
     // Enough bytes to create some of the streams.
-    const dam = await startDam({port: Number(link.port)}, 50_000)
+    const dam = await startHoldingProxy({port: Number(link.port)}, 50_000)
     link.port = new URL(dam.url).port
     const running = start(`apply -f a.yaml --yes -s ${link}`)
     await dam.filledBy(running)

@@ -1,7 +1,7 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import {nats} from '../support/cli.ts'
 import {connectTo} from '../support/client.ts'
-import {startCutter} from '../support/cutter.ts'
+import {startDisconnectingProxy} from '../support/cutter.ts'
 import {Viewer} from '../support/screen.ts'
 import {startServer, type TestServer} from '../support/server.ts'
 import {echo, offer} from '../support/services.ts'
@@ -213,7 +213,7 @@ describe('browse', () => {
   })
 
   test('shows that the connection is lost, and continues', async () => {
-    const cutter = await startCutter(server, {bytes: 60_000})
+    const cutter = await startDisconnectingProxy(server, {bytes: 60_000})
     const viewer = browse({}, {}, cutter.url.replace('://', '://app:p@'))
     await viewer.sees(/>>> Disconnected|>>> Reconnected/)
     viewer.press('down')

@@ -1,7 +1,7 @@
 import {errors, type Msg} from '@nats-io/nats-core'
 import {beforeAll, expect, test} from 'vitest'
 import {readEvent} from '../../src/lib/events/event.ts'
-import {faultsOf} from '../../src/lib/schema/validate.ts'
+import {listFaults} from '../../src/lib/schema/validate.ts'
 import {nats as program, type Running} from '../support/cli.ts'
 import {type Client, connectTo, until} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
@@ -215,7 +215,7 @@ test('shows events of clients, servers and the cluster', async () => {
   })
   const typed = events.filter(({type}) => type)
   expect(new Set(typed.map(({type}) => type)).size).toBeGreaterThan(15)
-  for (const event of typed) expect(faultsOf(event, event.type), JSON.stringify(event)).toEqual([])
+  for (const event of typed) expect(listFaults(event, event.type), JSON.stringify(event)).toEqual([])
 })
 
 test.each(['2.9', '2.10'] as const)('shows events of nats-server %s', async (version) => {

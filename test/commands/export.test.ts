@@ -3,11 +3,11 @@ import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
 import {connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, accountsOf, startServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../support/server.ts'
 
-let next: ReturnType<typeof accountsOf>
+let next: ReturnType<typeof createAccountPicker>
 beforeAll(async () => {
-  next = accountsOf(await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}))
+  next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}))
 })
 
 /** An account, and a folder to write to. */

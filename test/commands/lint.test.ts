@@ -1,5 +1,5 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {Report} from '../../src/lib/diagnosis/lint/lint.ts'
+import type {LintReport} from '../../src/lib/diagnosis/lint/lint.ts'
 import {RULES} from '../../src/lib/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../src/lib/diagnosis/lint/state-rules.ts'
 import {type Client, connectTo} from '../support/client.ts'
@@ -102,7 +102,7 @@ const MISTAKES = [
 
 /** Returns the suggested command for each problem. Omits all unused consumers but UNUSED. */
 async function found(): Promise<Map<string, string | undefined>> {
-  const {findings} = (await system.app.json('lint --idle 1ms --fail-on never')) as Report
+  const {findings} = (await system.app.json('lint --idle 1ms --fail-on never')) as LintReport
   const relevant = findings.filter(({check, object}) => check !== 'unused' || object.endsWith('UNUSED'))
   return new Map(relevant.map(({check, object, command}) => [`${check}: ${object}`, command]))
 }

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {connectTo, numbers, until} from '../support/client.ts'
-import {startCutter} from '../support/cutter.ts'
+import {startDisconnectingProxy} from '../support/cutter.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {startServer} from '../support/server.ts'
 
@@ -80,7 +80,7 @@ describe('a consumer that is acknowledged by flow control', () => {
     await client.store(Array.from({length: 500}, () => ({subject: 'cut.a', body: 'x'.repeat(1000)})))
     const config = {...flow, durable_name: 'C', deliver_subject: 'to.cut', max_ack_pending: 100}
     await client.api('CONSUMER.DURABLE.CREATE.CUT.C', {stream_name: 'CUT', config})
-    const {url} = await startCutter(server, {bytes: 150_000})
+    const {url} = await startDisconnectingProxy(server, {bytes: 150_000})
     const {stderr, code} = await nats(['sub', '--stream', 'CUT', '--durable', 'C', '--raw', '-s', url])
     expect(stderr).toContain('redeliver them with: nats consumer reset CUT C')
     expect(code).toBe(1)

@@ -1,11 +1,11 @@
 import {describe, expect, test} from 'vitest'
 import {findCandidates} from '../../src/completion/complete.ts'
-import {kindOf, type Question} from '../../src/completion/kinds.ts'
+import {findNameKind, type NameQuery} from '../../src/completion/kinds.ts'
 import {commands, globalFlags, readBuildFile} from '../support/build.ts'
 
 /** The candidates for the end of a line, and the requests for names. */
 async function complete(line: string, names: string[] = []) {
-  const asked: Question[] = []
+  const asked: NameQuery[] = []
   const found = await findCandidates(line.split(' '), readBuildFile, async (question) => {
     asked.push(question)
     return names.map((value) => ({value}))
@@ -55,7 +55,7 @@ describe('without names', () => {
 })
 
 describe('names', () => {
-  test.each<[line: string, question: Partial<Question>]>([
+  test.each<[line: string, question: Partial<NameQuery>]>([
     ['stream info ', {kind: 'stream'}],
     ['s i OR', {kind: 'stream', word: 'OR'}],
     ['con info ORDERS ', {kind: 'consumer', given: {stream: ['ORDERS']}}],
@@ -110,10 +110,10 @@ test('every argument and flag has a kind of names, or is listed above', () => {
   const own = new Set(OWN_TEXT.split(' '))
   const unknown = commands.flatMap(({id, args, flags}) => [
     ...Object.entries(args).flatMap(([name, {options}]) =>
-      options || own.has(name) || kindOf(id, name) ? [] : `${id} ${name}`,
+      options || own.has(name) || findNameKind(id, name) ? [] : `${id} ${name}`,
     ),
     ...Object.values({...flags, ...globalFlags}).flatMap(({name, type, options, helpValue = ''}) =>
-      type === 'boolean' || options || own.has(helpValue) || kindOf(id, `--${name}`, helpValue)
+      type === 'boolean' || options || own.has(helpValue) || findNameKind(id, `--${name}`, helpValue)
         ? []
         : `${id} --${name}`,
     ),

@@ -1,8 +1,8 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {type Command, commands, examplesOf, typed} from '../support/build.ts'
+import {type Command, commands, listExamples, typed} from '../support/build.ts'
 import {UNKNOWN_HOST} from '../support/nowhere.ts'
-import {furnish} from '../support/world.ts'
+import {writeExampleFiles} from '../support/world.ts'
 
 // Creates command lines for all commands from their declarations: a new command is covered if its arguments and flags
 // have the names that others use, and otherwise by the examples in its help.
@@ -117,7 +117,7 @@ const FILES = {
 
 /** Writes the files that the lines name, except the backups. */
 export function writeFiles(home: string, url: string): void {
-  furnish(home, url)
+  writeExampleFiles(home, url)
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(home, name), text)
 }
 
@@ -156,7 +156,7 @@ function createLines(command: Command): string[] {
   const extra = (EXTRA[typed(command)] ?? []).map((words) => `nats ${typed(command)} ${words}`)
   const base = createBaseLine(command)
   if (base === undefined) {
-    return extra.length > 0 ? extra : [examplesOf(command)[0]!.replace(/example\.(com|net)/g, UNKNOWN_HOST)]
+    return extra.length > 0 ? extra : [listExamples(command)[0]!.replace(/example\.(com|net)/g, UNKNOWN_HOST)]
   }
 
   const variants = VARIANTS.filter((variant) => knowsFlags(command, variant))

@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {place} from './auth-store.ts'
 import {temporaryFolder} from './lifetime.ts'
 import {freePorts, startServer, type TestServer, type TestServerOptions} from './server.ts'
-import {furnish} from './world.ts'
+import {writeExampleFiles} from './world.ts'
 
 /** Commands that create the operators, accounts, users and keys that examples in help texts use. */
 const SETUP = `
@@ -26,7 +26,7 @@ const SETUP = `
   auth nkey gen curve --output me.xk
   auth nkey gen curve --output you.xk`
 
-export type AuthWorld = ReturnType<typeof place> & {
+export type AuthFixture = ReturnType<typeof place> & {
   /** In operator mode, for the users of ACME. */
   server: TestServer
 }
@@ -35,13 +35,13 @@ export type AuthWorld = ReturnType<typeof place> & {
  * Creates a HOME with operators, accounts, users, keys and the contexts `ACME` and `ACME-sys`, and starts a server for
  * the operator ACME.
  */
-export async function authWorld(options: TestServerOptions = {}): Promise<AuthWorld> {
+export async function createAuthFixture(options: TestServerOptions = {}): Promise<AuthFixture> {
   const store = place()
   const {home, run, json, file} = store
   const write = (name: string, text: string) => writeFileSync(join(home, name), text)
   const [port] = await freePorts(1)
   const url = `nats://127.0.0.1:${port}`
-  furnish(home, url)
+  writeExampleFiles(home, url)
   await run(`auth init ACME --url ${url}`, ...SETUP.trim().split(/\n\s+/))
 
   const [signature, you, me] = await run(

@@ -1,10 +1,10 @@
-import {type BenchmarkPlan, type Kind, kinds} from '../../src/lib/bench/kinds/index.ts'
+import {type BenchmarkPlan, type BenchKindName, kinds} from '../../src/lib/bench/kinds/index.ts'
 import type {BenchmarkResult, ClientResult, Run} from '../../src/lib/bench/result.ts'
 import {Latencies, type LatencyStats, mergeLatencies, type Totals} from '../../src/lib/bench/tally.ts'
 import {spread} from '../../src/lib/bench/totals.ts'
 
 /** A summary of latencies, given in milliseconds. */
-export function latencyOf(times: Iterable<number>, of = 'request'): LatencyStats {
+export function createLatency(times: Iterable<number>, of = 'request'): LatencyStats {
   const latencies = new Latencies()
   for (const time of times) latencies.record(time)
   return latencies.summary(of)!
@@ -12,7 +12,7 @@ export function latencyOf(times: Iterable<number>, of = 'request'): LatencyStats
 
 /** `count` latencies: half of them up to `median` milliseconds, and one in a thousand 100 times as long. */
 export const tail = (count: number, median: number): LatencyStats =>
-  latencyOf(Array.from({length: count}, (_, i) => median * (0.5 + i / count) * (i > count * 0.999 ? 100 : 1)))
+  createLatency(Array.from({length: count}, (_, i) => median * (0.5 + i / count) * (i > count * 0.999 ? 100 : 1)))
 
 export const totals = (given: Partial<Totals> = {}): Totals => {
   const {messages = 1000, seconds = 1, bytes = messages * 128} = given
@@ -34,7 +34,7 @@ export const totals = (given: Partial<Totals> = {}): Totals => {
 }
 
 /** A run of clients with these totals, which start together. */
-export function runOf(clients: Partial<ClientResult>[], given: Partial<Run> = {}): Run {
+export function createRun(clients: Partial<ClientResult>[], given: Partial<Run> = {}): Run {
   const all = clients.map(
     (client, i): ClientResult => ({client: i + 1, role: 'publisher', ...totals(client), ...client}),
   )
@@ -61,9 +61,9 @@ export function runOf(clients: Partial<ClientResult>[], given: Partial<Run> = {}
 }
 
 /** A result with these runs; the default is one run with one client. */
-export function resultOf(
-  kind: Kind,
-  runs: Run[] = [runOf([{}])],
+export function createResult(
+  kind: BenchKindName,
+  runs: Run[] = [createRun([{}])],
   given: Partial<Omit<BenchmarkResult, 'plan'>> & {plan?: Partial<BenchmarkPlan>} = {},
 ): BenchmarkResult {
   return {

@@ -1,12 +1,12 @@
 import {expect} from 'vitest'
 import type {BenchmarkResult, Run} from '../../src/lib/bench/result.ts'
-import {type Nats, type Options, type Words, wordsOf} from './cli.ts'
+import {type Nats, type Options, type Words, toWords} from './cli.ts'
 
 export type Benchmark = {result: BenchmarkResult; run: Run; code: number | null; stderr: string}
 
 /** Runs `nats bench … --json`, which prints its result even if it fails. `run` is the first run. */
 export async function bench(nats: Nats, words: Words, options?: Options): Promise<Benchmark> {
-  const {stdout, stderr, code} = await nats(['bench', ...wordsOf(words), '--json'], options)
+  const {stdout, stderr, code} = await nats(['bench', ...toWords(words), '--json'], options)
   return {...readBenchmark(stdout, stderr), code}
 }
 

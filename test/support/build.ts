@@ -53,7 +53,7 @@ function idsBelow({id, children}: Node): string[] {
 export const typed = ({id}: Command) => id.replaceAll(':', ' ')
 
 /** The examples in the help of a command. */
-export const examplesOf = (command: Command) =>
+export const listExamples = (command: Command) =>
   command.examples.map((text) =>
     text.replaceAll('<%= config.bin %>', 'nats').replaceAll('<%= command.id %>', typed(command)),
   )

@@ -3,10 +3,10 @@ import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 import {expect} from 'vitest'
 import {temporaryFolder, workerFolder} from './lifetime.ts'
-import {inResident} from './resident.ts'
+import {runInPool} from './resident.ts'
 import {inProcess, type Result, Running} from './running.ts'
 import {splitWords} from './shell-words.ts'
-import {quote, type Size, terminalFor} from './terminal.ts'
+import {quote, type Size, wrapInTerminal} from './terminal.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 const BIN = join(ROOT, 'bin', 'nats.js')
@@ -70,7 +70,7 @@ export type Nats = {
 
 export type {Result, Running}
 
-export const wordsOf = (words: Words): readonly string[] => (typeof words === 'string' ? splitWords(words) : words)
+export const toWords = (words: Words): readonly string[] => (typeof words === 'string' ? splitWords(words) : words)
 
 /** Busy machines need longer timeouts than people would accept. */
 const TIMEOUT = '10s'
@@ -94,11 +94,11 @@ function program(url?: () => string): Nats {
     return needsNewProcess(options) ? startAlone(words, options).whole() : startResident(words, options).done
   }
   const inTerminal: Nats['inTerminal'] = (words, given) =>
-    terminal(`exec ${[...commandOf(given), ...wordsOf(words)].map(quote).join(' ')}`, complete(given))
+    terminal(`exec ${[...commandOf(given), ...toWords(words)].map(quote).join(' ')}`, complete(given))
   const shellInTerminal: Nats['shellInTerminal'] = (script, given) => terminal(script, withProgram(complete(given)))
   const terminal = (script: string, options: TerminalOptions) => {
     const env = {TERM, ...options.env}
-    return startProgram(...terminalFor(script, options), {...options, env, stdin: options.stdin ?? ''})
+    return startProgram(...wrapInTerminal(script, options), {...options, env, stdin: options.stdin ?? ''})
   }
   const startShell: Nats['startShell'] = (script, given) =>
     startProgram('bash', ['-c', script], withProgram(complete(given)), true)
@@ -134,7 +134,7 @@ function program(url?: () => string): Nats {
       return results
     },
     async json(words: Words, options?: Options) {
-      const {stdout, stderr, code} = await run([...wordsOf(words), '--json'], options)
+      const {stdout, stderr, code} = await run([...toWords(words), '--json'], options)
       expect({stderr, code}).toEqual({stderr: '', code: 0})
       return JSON.parse(stdout)
     },
@@ -157,7 +157,7 @@ const commandOf = ({node, bin}: Options = {}): string[] =>
 
 function startAlone(words: Words, options: Options): Running {
   const [command, ...first] = commandOf(options)
-  return startProgram(command!, [...first, ...wordsOf(words)], options)
+  return startProgram(command!, [...first, ...toWords(words)], options)
 }
 
 /** Starts any program in the environment of a test. */
@@ -170,7 +170,7 @@ export const startProgram = (command: string, args: string[], options: Options, 
 const startResident = (words: Words, options: Options, terminal?: Size): Running =>
   atHome(options, (env) => {
     const {cwd = process.cwd(), stdin} = options
-    return inResident({words: wordsOf(words), env, cwd, stdin: fileOf(stdin)}, terminal)
+    return runInPool({words: toWords(words), env, cwd, stdin: fileOf(stdin)}, terminal)
   })
 
 /** The file to use as stdin. */

@@ -9,7 +9,7 @@ const PARTS = /(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s\\'"|;&<>()]|[ \t])+/g
 const REDIRECTION = /\s\d$/
 
 /** The words after each `nats` in a line of shell: several for a pipe, and for `nats server exec -- nats …`. */
-export function invocationsIn(line: string): string[][] {
+export function findInvocations(line: string): string[][] {
   const found: string[][] = []
   for (const [part] of line.matchAll(PARTS)) {
     const words = splitWords(part.replace(REDIRECTION, ''))
@@ -25,7 +25,7 @@ export function invocationsIn(line: string): string[][] {
  *
  * @returns the first error, if any. Missing arguments are allowed, because texts mention commands without them.
  */
-export function faultIn(words: string[]): string | undefined {
+export function findFault(words: string[]): string | undefined {
   let request: ReturnType<typeof interpret>
   try {
     request = interpret(words, index as Index)

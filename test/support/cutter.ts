@@ -1,6 +1,6 @@
 import {startProxy} from './proxy.ts'
 
-export type Cutter = {
+export type DisconnectingProxy = {
   url: string
   cuts(): number
   /** Closes no further connections. */
@@ -11,10 +11,10 @@ export type Cutter = {
  * Starts a proxy that closes a connection after `bytes` from the server, or with `up` from the client. After `times`
  * closed connections, it forwards all data.
  */
-export async function startCutter(
+export async function startDisconnectingProxy(
   server: {port: number},
   {bytes = 0, times = 1, up = false}: {bytes?: number; times?: number; up?: boolean},
-): Promise<Cutter> {
+): Promise<DisconnectingProxy> {
   let cuts = 0
   let isOpen = false
   const {url} = await startProxy(server, (client, upstream) => {

@@ -2,7 +2,7 @@ import type {Socket} from 'node:net'
 import {startProxy} from './proxy.ts'
 import type {Running} from './running.ts'
 
-export type Dam = {
+export type HoldingProxy = {
   url: string
   /** Resolves when the clients have sent the allowed bytes. Rejects if the command ends before. */
   filledBy(running: Running): Promise<void>
@@ -11,7 +11,7 @@ export type Dam = {
 }
 
 /** Starts a proxy that forwards this many bytes from clients, and holds back the rest until `open` is called. */
-export async function startDam(server: {port: number}, bytes: number): Promise<Dam> {
+export async function startHoldingProxy(server: {port: number}, bytes: number): Promise<HoldingProxy> {
   let passed = 0
   let isOpen = false
   let fill = () => {}

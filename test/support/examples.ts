@@ -2,16 +2,16 @@ import {cpSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {cacheFolder} from '../../src/lib/local-server/find.ts'
-import {authWorld} from './auth-world.ts'
-import {commands, examplesOf} from './build.ts'
+import {createAuthFixture} from './auth-world.ts'
+import {commands, listExamples} from './build.ts'
 import {nats, type Result, type Running, SIMPLE} from './cli.ts'
 import {until} from './client.ts'
 import {atEnd, temporaryFolder} from './lifetime.ts'
 import {UNKNOWN_HOST} from './nowhere.ts'
 import {packRelease, serveRelease} from './releases.ts'
-import {accountsConfig, accountsOf, startCluster, startServer} from './server.ts'
+import {accountsConfig, createAccountPicker, startCluster, startServer} from './server.ts'
 import {SYSTEM, startSystem} from './system.ts'
-import {contentFor, furnish, POPULATION, populate} from './world.ts'
+import {createFileContent, writeExampleFiles, EXAMPLE_DATA, createExampleData} from './world.ts'
 
 // Runs every example of every --help, in a HOME with the files and contexts it mentions and an account with traffic.
 // Only the names of hosts are changed, so that none is looked up. The files in test/examples share the work.
@@ -54,7 +54,7 @@ const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup 
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
 
-const all = commands.flatMap(examplesOf).map((example) => example.replace(/example\.(com|net)/g, UNKNOWN_HOST))
+const all = commands.flatMap(listExamples).map((example) => example.replace(/example\.(com|net)/g, UNKNOWN_HOST))
 
 export async function testClusteredExamples(): Promise<void> {
   const examples = all.filter((example) => CLUSTERED.test(example))
@@ -81,13 +81,13 @@ export async function testPartOfExamples(part: number, parts: number): Promise<v
 /** Tests the examples that need a system account, with a cluster of n1, n2 and n3. */
 export async function testSystemExamples(): Promise<void> {
   const {url, appUrl} = await startSystem({prefix: 'n', config: (name) => `server_name: ${name}`})
-  atEnd(await populate(appUrl, {replicas: 3}))
+  atEnd(await createExampleData(appUrl, {replicas: 3}))
   test.each(all.filter((example) => SYSTEM.test(example)))('%s', (example) => run(example, {url}))
 }
 
 /** Tests the examples of `nats auth` with a server in operator mode. */
 export async function testAuthExamples(): Promise<void> {
-  const {home, server} = await authWorld()
+  const {home, server} = await createAuthFixture()
   test.each(all.filter((example) => AUTH.test(example)))('%s', (example) => run(example, {url: server.url, like: home}))
 }
 
@@ -98,7 +98,7 @@ const NOTICES = /^.*(ended with exit code|end of|context "local" was changed).*\
 export async function testExamplesInShell(): Promise<void> {
   const examples = all.filter(isForShell)
   const server = await startServer({jetstream: true, config: accountsConfig(examples.length)})
-  const account = accountsOf(server)
+  const account = createAccountPicker(server)
   const home = temporaryFolder()
   // The time is limited for each example, not for all of them.
   const options = {home, cwd: home, stdin: '', env: environment(home), timeout: 2 ** 31 - 1}
@@ -109,8 +109,8 @@ export async function testExamplesInShell(): Promise<void> {
     async (example) => {
       const {url} = account()
       // Each example has its own account.
-      furnish(home, url)
-      const stop = await populate(url, contentFor(example))
+      writeExampleFiles(home, url)
+      const stop = await createExampleData(url, createFileContent(example))
       const before = shell.stderr().length
       const end = `end of ${url}`
       shell.write(`use local\n${example}\n!echo "${end}" >&2\n`)
@@ -125,10 +125,10 @@ export async function testExamplesInShell(): Promise<void> {
 }
 
 function testExamples(examples: string[], server: {url: string; httpUrl?: string; replicas: number}): void {
-  const account = accountsOf(server)
+  const account = createAccountPicker(server)
   test.each(examples)('%s', async (example) => {
     const {url, name} = account()
-    const stop = await populate(url, {...contentFor(example), replicas: server.replicas})
+    const stop = await createExampleData(url, {...createFileContent(example), replicas: server.replicas})
     await run(example, {url, isDone: () => hasReceived(server.httpUrl!, name)})
     await stop()
   })
@@ -152,7 +152,7 @@ async function run(
 ): Promise<void> {
   const home = temporaryFolder()
   if (like) cpSync(like, home, {recursive: true})
-  else furnish(home, url)
+  else writeExampleFiles(home, url)
   const env = {
     ...environment(home),
     // Serve a release locally. Otherwise, this could install Debian's package, which the example with --suite tests.
@@ -194,5 +194,5 @@ function hasShown(running: Running, example: string): boolean {
 async function hasReceived(httpUrl: string, account: string): Promise<boolean> {
   const response = await fetch(`${httpUrl}/connz?acc=${account}`)
   const {connections = []} = (await response.json()) as {connections?: {out_msgs: number; name?: string}[]}
-  return connections.some((connection) => connection.name !== POPULATION && connection.out_msgs > 0)
+  return connections.some((connection) => connection.name !== EXAMPLE_DATA && connection.out_msgs > 0)
 }

@@ -4,9 +4,9 @@ import {nats, type Options, type Result, type Running, SIMPLE} from './cli.ts'
 import {connectTo, until} from './client.ts'
 import {temporaryFolder} from './lifetime.ts'
 import {NOWHERE} from './nowhere.ts'
-import {accountsConfig, accountsOf, startCluster, startServer} from './server.ts'
+import {accountsConfig, createAccountPicker, startCluster, startServer} from './server.ts'
 import {startSystem} from './system.ts'
-import {likeExpected, outputOf, readSteps, type Step, writeSteps} from './transcript.ts'
+import {likeExpected, formatOutput, readSteps, type Step, writeSteps} from './transcript.ts'
 
 /**
  * Where commands run. `account` is the default: each test has its own account on a server with JetStream. All tests of
@@ -14,11 +14,11 @@ import {likeExpected, outputOf, readSteps, type Step, writeSteps} from './transc
  */
 const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, string>>} = {
   async account(tests) {
-    const account = accountsOf(await startServer({jetstream: true, config: accountsConfig(tests)}))
+    const account = createAccountPicker(await startServer({jetstream: true, config: accountsConfig(tests)}))
     return () => ({NATS_URL: account().url})
   },
   async cluster(tests) {
-    const account = accountsOf(await startCluster(3, {config: accountsConfig(tests)}))
+    const account = createAccountPicker(await startCluster(3, {config: accountsConfig(tests)}))
     // Wait until the meta leader has received the available storage of all servers.
     await (await connectTo(account().url)).createStream('READY', {num_replicas: 3})
     return () => ({NATS_URL: account().url})
@@ -47,7 +47,7 @@ export async function play(file: string): Promise<void> {
       const home = temporaryFolder()
       const env = {NATS_TIMEOUT: '10s', ...environment()}
       const run = shellWith({home, cwd: home, env})
-      const output = async (command: string) => outputOf(await run(command)).map((line) => line.replaceAll(home, '~'))
+      const output = async (command: string) => formatOutput(await run(command)).map((line) => line.replaceAll(home, '~'))
       for (const {command} of preparation) expect(await run(command)).toMatchObject({code: 0})
 
       const expected = readSteps(lines)

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {nats, type Words, wordsOf} from './cli.ts'
+import {nats, type Words, toWords} from './cli.ts'
 import {NOWHERE} from './nowhere.ts'
 
 const OFFLINE = {env: {NATS_URL: NOWHERE}}
@@ -13,7 +13,7 @@ const OFFLINE = {env: {NATS_URL: NOWHERE}}
 export function testRefusals(command: string, table: readonly (readonly [args: Words, message: string])[]): void {
   describe(`nats ${command} refuses`, () => {
     test.each(table.map(([args, message]) => ({args, message})))('$args', async ({args, message}) => {
-      const {stdout, stderr, code} = await nats([...wordsOf(command), ...wordsOf(args)], OFFLINE)
+      const {stdout, stderr, code} = await nats([...toWords(command), ...toWords(args)], OFFLINE)
       expect(stderr).toMatch(/^nats: error: /)
       expect(stderr).toContain(message)
       expect({stdout, code}).toEqual({stdout: '', code: command.startsWith('server check') ? 3 : 2})

@@ -2,7 +2,7 @@ import {type ChildProcess, spawn} from 'node:child_process'
 import {randomUUID} from 'node:crypto'
 import {join} from 'node:path'
 import type {Listener, Runner} from './running.ts'
-import {quote, type Size, terminalFor} from './terminal.ts'
+import {quote, type Size, wrapInTerminal} from './terminal.ts'
 
 type Job = {words: readonly string[]; env: NodeJS.ProcessEnv; cwd: string; stdin: string}
 type Stream = 'stdout' | 'stderr'
@@ -35,7 +35,7 @@ class Resident {
       this.token,
     ]
     const [command, args] = terminal
-      ? terminalFor(`exec ${words.map(quote).join(' ')}`, terminal)
+      ? wrapInTerminal(`exec ${words.map(quote).join(' ')}`, terminal)
       : [words[0]!, words.slice(1)]
     this.child = spawn(command, args, {env, stdio: [terminal ? 'pipe' : 'ignore', 'pipe', 'pipe', 'ipc']})
     const {stdin, stdout, stderr, channel} = this.child
@@ -104,7 +104,7 @@ const NOTHING = Buffer.alloc(0)
 const idle = new Set<Resident>()
 
 /** Runs a command line in a reused process. Its stdin is a file, or a terminal of this size. */
-export const inResident =
+export const runInPool =
   (job: Job, terminal?: Size) =>
   (listener: Listener): Runner => {
     const fits = ({terminal: other}: Resident) =>

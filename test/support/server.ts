@@ -100,14 +100,14 @@ export async function startCluster(size: number, options: TestServerOptions = {}
 /** An account of a shared server. Accounts do not see each other's data. */
 export type Account = {name: string; url: string; nats: Nats}
 
-/** Configuration of accounts for `accountsOf`; twice as many, because a repeated test takes another one. */
+/** Configuration of accounts for `createAccountPicker`; twice as many, because a repeated test takes another one. */
 export function accountsConfig(count: number): string {
   const names = Array.from({length: 2 * count}, (_, i) => `A${i + 1}`)
   return `accounts { ${names.map((name) => `${name} { jetstream: enabled, users: [{user: ${name}, password: p}] }`).join('\n')} }`
 }
 
 /** Returns a function that returns an unused account at each call. */
-export function accountsOf(server: {url: string}): () => Account {
+export function createAccountPicker(server: {url: string}): () => Account {
   let count = 0
   return () => {
     const name = `A${++count}`

@@ -2,7 +2,7 @@ import {expect} from 'vitest'
 import {type Nats, nats, type Options} from './cli.ts'
 
 /** The command lines in the `bash` blocks of a page. */
-export const blocksOf = (page: string): string[][] =>
+export const readCodeBlocks = (page: string): string[][] =>
   [...page.matchAll(/```bash\n([\s\S]*?)```/g)].map(([, text]) => text!.trimEnd().split('\n'))
 
 /**

@@ -65,7 +65,7 @@ export const writeSteps = (parts: (Step | string)[]): string[] =>
   )
 
 /** The lines for the result of a command. */
-export function outputOf({stdout, stderr, code}: {stdout: string; stderr: string; code: number | null}): string[] {
+export function formatOutput({stdout, stderr, code}: {stdout: string; stderr: string; code: number | null}): string[] {
   const errors = linesOf(stderr).map((line) => `2> ${line}`.trimEnd())
   return [...linesOf(stdout), ...errors, ...(code === 0 ? [] : [`[${code}]`])]
 }

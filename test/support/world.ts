@@ -5,12 +5,12 @@ import {Kvm} from '@nats-io/kv'
 import {Objm} from '@nats-io/obj'
 import type {ServiceHandler} from '@nats-io/services'
 import {headers, type NatsConnection} from '@nats-io/transport-node'
-import {resultOf, runOf} from './bench-results.ts'
+import {createResult, createRun} from './bench-results.ts'
 import {connectTo} from './client.ts'
 import {offer} from './services.ts'
 
 /** Writes the files and contexts that examples in help use into a HOME. */
-export function furnish(home: string, url: string): void {
+export function writeExampleFiles(home: string, url: string): void {
   const files: Record<string, string> = {
     'app.log': 'one\ntwo\n',
     'report.pdf': '%PDF-1.7\n',
@@ -20,15 +20,15 @@ export function furnish(home: string, url: string): void {
     'order.json': '{"id": 17}\n',
     'orders.json': JSON.stringify({config: {...STREAM, max_msgs: 1_000_000}}),
     'before.json': JSON.stringify(
-      resultOf(
+      createResult(
         'pub',
-        [1000, 1010, 1020].map((messages) => runOf([{messages}])),
+        [1000, 1010, 1020].map((messages) => createRun([{messages}])),
       ),
     ),
     'after.json': JSON.stringify(
-      resultOf(
+      createResult(
         'pub',
-        [1100, 1110, 1120].map((messages) => runOf([{messages}])),
+        [1100, 1110, 1120].map((messages) => createRun([{messages}])),
       ),
     ),
     'nats.yaml': 'streams: [{name: ORDERS, subjects: [orders.>]}]\n',
@@ -66,13 +66,13 @@ const ERROR = {constant: 'JSStreamNotFoundErr', code: 404, error_code: 10059, de
 const ORDER = JSON.stringify({id: 17, order: {state: 'paid'}, note: 'timeout'})
 
 /** Name of the client that publishes and replies in the background. */
-export const POPULATION = 'population'
+export const EXAMPLE_DATA = 'population'
 
 /**
  * Publishes messages on `orders.*`, replies to every request, and creates the stream ORDERS with the consumer
  * DISPATCH. Returns a function that stops this.
  */
-export async function populate(
+export async function createExampleData(
   url: string,
   {
     replicas = 1,
@@ -84,7 +84,7 @@ export async function populate(
     services = false,
   } = {},
 ): Promise<() => Promise<void>> {
-  const {nc, store} = await connectTo(url, {name: POPULATION})
+  const {nc, store} = await connectTo(url, {name: EXAMPLE_DATA})
   const subjects = ['orders.new', 'orders.eu', 'orders.us', 'orders.eu.new']
   const order = (id: number) => ({
     subject: subjects[id % subjects.length]!,
@@ -179,7 +179,7 @@ async function fill(nc: NatsConnection, replicas: number): Promise<void> {
 const readable = (text: string): ReadableStream<Uint8Array> => new Blob([text]).stream()
 
 /** Returns the options of `populate` for an example. */
-export const contentFor = (example: string) => ({
+export const createFileContent = (example: string) => ({
   stream: !/stream add /.test(example),
   paused: /resume/.test(example),
   several: example.includes('TEST_*'),

@@ -8,7 +8,7 @@ import {unreachable} from '../../lib/jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../lib/jetstream/streams.ts'
 import {bytes, number} from '../../lib/output/human.ts'
 import {fileKey} from '../../lib/platform.ts'
-import {asError, eachStream, type Failure, listFailures, type Problem} from '../../lib/stream/backup/each.ts'
+import {asError, eachStream, type BackupFailure, listFailures, type BackupProblem} from '../../lib/stream/backup/each.ts'
 import {renderSaved, saveStream, UnsupportedError} from '../../lib/stream/backup/save.ts'
 
 export default class AccountBackup extends NatsCommand {
@@ -39,12 +39,12 @@ export default class AccountBackup extends NatsCommand {
     const listing = await listReachableStreams(api)
     const {items} = listing
     const lost = unreachable(listing)
-    const failed: Failure[] = lost.map(([stream, reason]) => ({stream, reason: `it ${reason}`}))
+    const failed: BackupFailure[] = lost.map(([stream, reason]) => ({stream, reason: `it ${reason}`}))
     if (items.length + failed.length === 0) throw new NotFoundError('no streams found')
     this.logTotals(target, items)
     await this.confirm('Perform backup?', flags)
 
-    const warnings: Failure[] = []
+    const warnings: BackupFailure[] = []
     const names = items.map(({config}) => config.name).sort()
     const save = async (stream: string) => {
       const owner = names.find((name) => fileKey(name) === fileKey(stream))
@@ -66,7 +66,7 @@ export default class AccountBackup extends NatsCommand {
       const isUnsupported = failure.error instanceof UnsupportedError && !critical
       ;(isUnsupported ? warnings : failed).push(failure)
     }
-    const problems: {warnings: Problem[]; failed: Problem[]} = {warnings, failed}
+    const problems: {warnings: BackupProblem[]; failed: BackupProblem[]} = {warnings, failed}
     const result = {target, streams: outcome.done, ...problems}
     if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
     // Without any backup, there may be no folder.

@@ -8,7 +8,7 @@ import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {type StreamConfig, streamNames} from '../../lib/jetstream/streams.ts'
 import type {Text} from '../../lib/output/gate.ts'
 import {counted} from '../../lib/output/human.ts'
-import {asError, eachStream, type Failure, listFailures, type Problem} from '../../lib/stream/backup/each.ts'
+import {asError, eachStream, type BackupFailure, listFailures, type BackupProblem} from '../../lib/stream/backup/each.ts'
 import {backupFolders, readDescription} from '../../lib/stream/backup/folder.ts'
 import {alreadyExists, override, restoreWithProgress} from '../../lib/stream/backup/restore.ts'
 import {tagsFlag} from '../../lib/system/flags.ts'
@@ -52,10 +52,10 @@ An interrupt removes the incomplete stream and keeps the restored ones.`
       const backup = override(readDescription(path), {cluster, tags})
       return restoreWithProgress(api, path, backup, {log, notice, warn, signal, announcement})
     }
-    const report = ({stream, reason}: Failure) => log(`Restore of ${stream} failed: ${reason}\n`)
+    const report = ({stream, reason}: BackupFailure) => log(`Restore of ${stream} failed: ${reason}\n`)
     const {done, failed} = await eachStream(api, folders, restore, report, signal)
 
-    const result = {directory: args.directory, streams: done, failed: failed as Problem[]}
+    const result = {directory: args.directory, streams: done, failed: failed as BackupProblem[]}
     if (failed.length === 0) return result
     this.log(`\n${listFailures('Restore Failures', failed)}`)
     throw asError('the restore', done.length, failed, result)

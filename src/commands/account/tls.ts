@@ -3,7 +3,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {CliError, UsageError} from '../../lib/errors.ts'
 import {duration, examples, Flags, withFallbacks} from '../../lib/flags.ts'
 import {goDuration} from '../../lib/output/human.ts'
-import {certificateOf} from '../../lib/wire/internals.ts'
+import {getCertificate} from '../../lib/wire/internals.ts'
 
 const WEEK_MS = 7 * 86_400_000
 
@@ -32,13 +32,13 @@ export default class AccountTls extends NatsCommand {
     // Bun never requests the OCSP status, so a revoked certificate would look like one without a status.
     if (flags.ocsp && EXECUTABLE === 'bun')
       throw new UsageError('--ocsp: this executable cannot request the OCSP status', 'use the npm package for it')
-    const shown = certificateOf(await this.connect())
+    const shown = getCertificate(await this.connect())
     if (!shown)
       throw new CliError('the connection has no TLS', {
         hint: 'connect with a URL that begins with tls://, or with --tlsca',
       })
-    const {chainOf, describeCertificate, readStaple} = await import('../../lib/account/certificates.ts')
-    const chain = chainOf(shown)
+    const {listCertificateChain, describeCertificate, readStaple} = await import('../../lib/account/certificates.ts')
+    const chain = listCertificateChain(shown)
     const certificates = chain.map(describeCertificate)
     const expiring = certificates.filter(({expires}) => warning > 0 && Date.parse(expires) < Date.now() + warning)
     const ocsp = flags.ocsp ? ((await readStaple(shown, chain)) ?? {status: 'none'}) : undefined

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {type CheckInfo, infoOf} from '../../lib/diagnosis/audit/analysis.ts'
+import {type CheckInfo, describeCheck} from '../../lib/diagnosis/audit/analysis.ts'
 import {CHECKS} from '../../lib/diagnosis/audit/checks.ts'
 import {number} from '../../lib/output/human.ts'
 import {renderTable} from '../../lib/output/table.ts'
@@ -12,7 +12,7 @@ export default class AuditChecks extends NatsCommand {
 
   async run() {
     await this.parse(AuditChecks)
-    const checks = CHECKS.map(infoOf)
+    const checks = CHECKS.map(describeCheck)
 
     const rows = checks.map((check) => [check.suite, check.code, check.description, settingsOf(check)])
     const options = {shorten: [3], drop: [0]}

@@ -7,10 +7,10 @@ import {emptyIsNone, examples, Flags} from '../../lib/flags.ts'
 import {bytes, counted, fileTime} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
 import {UNNAMED} from '../../lib/system/answer.ts'
-import {describeProblem, type Problem} from '../../lib/system/archive-format.ts'
+import {describeProblem, type ArchiveProblem} from '../../lib/system/archive-format.ts'
 import {pick} from '../../lib/system/conform.ts'
 import {selection} from '../../lib/system/flags.ts'
-import {answersOf} from '../../lib/system/servers.ts'
+import {collectAnswers} from '../../lib/system/servers.ts'
 
 /** How long finishing the archive may take after an interruption. */
 const GRACE_MS = 10_000
@@ -49,13 +49,13 @@ If a server does not answer, the archive lists what is missing, and the exit cod
   async run() {
     const {flags} = await this.parse(AuditGather)
     const {output = `nats-audit-${fileTime(new Date())}.zip`, cluster, progress: isShown} = flags
-    const {answers, faults} = await answersOf(await this.servers(), {kind: 'STATSZ', select: {cluster}})
+    const {answers, faults} = await collectAnswers(await this.servers(), {kind: 'STATSZ', select: {cluster}})
     const [nc, {timeout}] = [await this.connect(), await this.settings()]
 
     const {interrupt} = this
     this.grace = GRACE_MS
     const archive = new ArchiveFile(output)
-    const problems: Problem[] = faults.map(({server = UNNAMED, ...fault}) => ({server, ...fault, silent: true}))
+    const problems: ArchiveProblem[] = faults.map(({server = UNNAMED, ...fault}) => ({server, ...fault, silent: true}))
     const scope = pick(flags, ALL_SOURCES)
     const gathering: Gathering = {nc, archive, scope, timeout: timeout.value, problems, notes: new Set()}
     const servers = answers.map(({server}) => server)

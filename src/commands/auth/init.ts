@@ -6,7 +6,7 @@ import {refuseExisting, writeCredentials, writeNew} from '../../lib/auth/files.t
 import {serviceUrl} from '../../lib/auth/flags.ts'
 import {isSystem} from '../../lib/auth/select.ts'
 import {serverConfig, untrustedAccounts} from '../../lib/auth/server-config.ts'
-import {accountsOf, credsFile, readAccount, readOperator, readUser} from '../../lib/auth/store.ts'
+import {listAccounts, credsFile, readAccount, readOperator, readUser} from '../../lib/auth/store.ts'
 import {NO_LIMITS} from '../../lib/auth/user-limits.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {checkName, emptyContext, shellWord} from '../../lib/connection/context/context.ts'
@@ -72,7 +72,7 @@ export default class AuthInit extends NatsCommand {
     await add('Operator', name, existing !== undefined, () =>
       createOperator(name, {operator_service_urls: urls, account_server_url: urls[0]}),
     )
-    const system = existing && accountsOf(existing).find(isSystem)
+    const system = existing && listAccounts(existing).find(isSystem)
     await add('Accounts', system?.name ?? SYSTEM, system !== undefined, () => addSystemAccount(readOperator(name)!))
     const operator = readOperator(name)!
     await add('Accounts', flags.account, readAccount(operator, flags.account) !== undefined, () => {
@@ -80,7 +80,7 @@ export default class AuthInit extends NatsCommand {
       applyAccountFlags(claims, {jetstream: true})
       return createAccount(operator, flags.account, claims)
     })
-    const accounts = accountsOf(operator)
+    const accounts = listAccounts(operator)
     const config = serverConfig(operator, accounts, '"./jwt"')
     const logins = [
       {user: 'app', account: readAccount(operator, flags.account)!, context: name, about: `Account ${flags.account}`},

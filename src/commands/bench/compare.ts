@@ -1,5 +1,5 @@
 import {checkAll, parseAssertion} from '../../lib/bench/compare/assertions.ts'
-import {comparisonOf, forReport, groupResults, renderGroup, warningsOf} from '../../lib/bench/compare/compare.ts'
+import {toComparisonJson, forReport, groupResults, renderGroup, listComparisonWarnings} from '../../lib/bench/compare/compare.ts'
 import {readResults} from '../../lib/bench/compare/read.ts'
 import {openReports} from '../../lib/bench/report/files.ts'
 import {NatsCommand} from '../../lib/command.ts'
@@ -52,12 +52,12 @@ export default class BenchCompare extends NatsCommand {
         `--assert ${JSON.stringify(relative.text)} compares with the first result, but there is only one`,
       )
 
-    const warnings = groups.flatMap((group) => warningsOf(group, isSingle))
+    const warnings = groups.flatMap((group) => listComparisonWarnings(group, isSingle))
     for (const warning of warnings) this.warn(warning)
     this.log(() => join(groups.map(renderGroup), '\n\n'))
     const checked = checkAll(groups, assertions)
     const found = checked.map(({text: _, ...finding}) => finding)
-    const comparison = {groups: comparisonOf(groups), assertions: found, warnings}
+    const comparison = {groups: toComparisonJson(groups), assertions: found, warnings}
     const saved = await reports.write(forReport(groups, isSingle), comparison, warnings)
     for (const sentence of saved) this.notice(sentence)
 

@@ -9,7 +9,7 @@ import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
 import {checkFeatures} from '../../lib/jetstream/requirements.ts'
 import {askText} from '../../lib/output/ask.ts'
 import {counted, dateTime, goDuration} from '../../lib/output/human.ts'
-import {SeveralCommand, type Step} from '../../lib/several/command.ts'
+import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
 import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 const HOUR = 3_600_000
@@ -18,7 +18,7 @@ const HOUR = 3_600_000
 type Pause = {paused?: boolean; pause_until?: string; pause_remaining?: Integer}
 type Paused = Pause & {stream: string; consumer: string; dry_run?: boolean}
 
-export default class ConsumerPause extends SeveralCommand {
+export default class ConsumerPause extends BulkCommand {
   readonly impact = 'writes'
   static override summary = 'Pause consumers'
   static override description = `${PATTERNS} After the names, the last argument is always the time.`
@@ -63,7 +63,7 @@ export default class ConsumerPause extends SeveralCommand {
     return endOfPause(answer)
   }
 
-  private pause(api: JetStreamApi, stream: string, consumer: string, until: Date): Step<Paused> {
+  private pause(api: JetStreamApi, stream: string, consumer: string, until: Date): BulkStep<Paused> {
     const request = {pause_until: until.toISOString()}
     return {
       name: consumer,

@@ -5,12 +5,12 @@ import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 import {counted, dateTime} from '../../lib/output/human.ts'
-import {SeveralCommand, type Step} from '../../lib/several/command.ts'
+import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
 import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 type Resumed = {stream: string; consumer: string; paused: boolean; paused_until?: string; dry_run?: boolean}
 
-export default class ConsumerResume extends SeveralCommand {
+export default class ConsumerResume extends BulkCommand {
   readonly impact = 'writes'
   static override summary = 'Resume paused consumers'
   static override description = `${PATTERNS} Of several consumers, those that are not paused are left out.`
@@ -42,7 +42,7 @@ export default class ConsumerResume extends SeveralCommand {
     return this.changeOne({effect}, this.resume(api, stream, info), flags)
   }
 
-  private resume(api: JetStreamApi, stream: string, info: ConsumerInfo): Step<Resumed> {
+  private resume(api: JetStreamApi, stream: string, info: ConsumerInfo): BulkStep<Resumed> {
     const {name, config} = info
     const resumed = {stream, consumer: name, paused: false, paused_until: config.pause_until}
     return {

@@ -8,12 +8,12 @@ import {deleteConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
 import {checkSame, infoForRemoval} from '../../lib/jetstream/remove.ts'
 import {counted} from '../../lib/output/human.ts'
-import {SeveralCommand, type Step} from '../../lib/several/command.ts'
+import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
 import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
 
-export default class ConsumerRm extends SeveralCommand {
+export default class ConsumerRm extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete consumers'
   static override description = PATTERNS
@@ -47,7 +47,7 @@ export default class ConsumerRm extends SeveralCommand {
   }
 
   /** @param shown the consumer as the user saw it before the question */
-  private removal(api: JetStreamApi, stream: string, name: string, shown: ConsumerInfo | undefined): Step<Removed> {
+  private removal(api: JetStreamApi, stream: string, name: string, shown: ConsumerInfo | undefined): BulkStep<Removed> {
     const removed = {stream, consumer: name, deleted: true}
     return {
       name,

@@ -1,9 +1,9 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {type Letter, messageKey} from '../../lib/dead-letters/letters.ts'
-import {type Found, isStored} from '../../lib/dead-letters/messages.ts'
-import type {Origin} from '../../lib/dead-letters/origin.ts'
+import {type LetterWithMessage, isStored} from '../../lib/dead-letters/messages.ts'
+import type {LetterOrigin} from '../../lib/dead-letters/origin.ts'
 import {stoppedAfter} from '../../lib/dead-letters/problems.ts'
-import {checkAgain, GRACE_MS, removeMessages, type Target} from '../../lib/dead-letters/remove.ts'
+import {checkAgain, GRACE_MS, removeMessages, type RemovalTarget} from '../../lib/dead-letters/remove.ts'
 import {changeFlags, idArg, needSelection, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
 import {CliError} from '../../lib/errors.ts'
 import {examples, Flags} from '../../lib/flags.ts'
@@ -12,7 +12,7 @@ import {checkDeletable} from '../../lib/jetstream/remove.ts'
 import {counted} from '../../lib/output/human.ts'
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
-type Item = {letter: Letter; origin?: Origin; held?: Target}
+type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}
 
 export default class DeadLettersDrop extends NatsCommand {
   readonly impact = 'deletes'
@@ -88,19 +88,19 @@ export default class DeadLettersDrop extends NatsCommand {
 }
 
 /** @throws CliError for a message that may still be stored, but cannot be deleted now */
-function checkReachable({letter: {stream, sequence}, problem}: Found): void {
+function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage): void {
   if (problem === undefined || !isStored(problem)) return
   throw new CliError(`message ${sequence} of ${stream} cannot be deleted: ${problem}`, {
     hint: 'nothing was changed; without --messages, only dead letters are deleted',
   })
 }
 
-const lettersOf = (api: JetStreamApi, items: Item[]): Target[] =>
+const lettersOf = (api: JetStreamApi, items: Item[]): RemovalTarget[] =>
   items.map(({letter: {store, id}}) => ({api, stream: store, sequence: id}))
 
 /** The messages to delete. Each is returned once, although several consumers may have given up on it. */
-function messagesOf(items: Item[]): Target[] {
-  const messages = new Map<string, Target>()
+function messagesOf(items: Item[]): RemovalTarget[] {
+  const messages = new Map<string, RemovalTarget>()
   for (const {letter, origin, held} of items) {
     const {stream, sequence} = letter
     if (origin) messages.set(messageKey(letter), held ?? {api: origin.api, stream, sequence})

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {type LetterSummary, summaryOf} from '../../lib/dead-letters/record.ts'
+import {type LetterSummary, toLetterSummary} from '../../lib/dead-letters/record.ts'
 import {renderLetters} from '../../lib/dead-letters/render.ts'
 import {selectionFlags, selector} from '../../lib/dead-letters/select.ts'
 import {UsageError} from '../../lib/errors.ts'
@@ -37,7 +37,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     const selected = await select(await this.jetstream())
 
     const letters: LetterSummary[] = []
-    for await (const found of selected.read()) letters.push(summaryOf(found))
+    for await (const found of selected.read()) letters.push(toLetterSummary(found))
     letters.sort((a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareIntegers(a.id, b.id))
 
     this.log(letters.length > 0 ? renderLetters(letters) : 'No dead letters')

@@ -1,6 +1,6 @@
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {type LetterRecord, recordOf} from '../../lib/dead-letters/record.ts'
+import {type LetterRecord, toLetterRecord} from '../../lib/dead-letters/record.ts'
 import {renderLetter} from '../../lib/dead-letters/render.ts'
 import {idArg, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
 import {examples, Flags} from '../../lib/flags.ts'
@@ -39,7 +39,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
       const {letter, message, problem} = found
       if (form === 'json') {
         if (message) decoder?.apply(message.message)
-        this.emit(recordOf(found))
+        this.emit(toLetterRecord(found))
         continue
       }
       if (form === 'text' && !format) output.writeText(`${renderLetter(letter, problem)}\n\n`)

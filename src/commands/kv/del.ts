@@ -10,7 +10,7 @@ import {
   removalFlags,
   removeBucket,
   removedBucket,
-  streamOf,
+  toStreamName,
 } from '../../lib/jetstream/bucket/kind.ts'
 import {describeContent} from '../../lib/jetstream/remove.ts'
 import {checkKey} from '../../lib/kv/entry.ts'
@@ -38,7 +38,7 @@ export default class KvDel extends NatsCommand {
       const effect = `delete bucket ${name}${describeContent(shown)}`
       if (flags['dry-run']) return this.preview(effect, removedBucket(name, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, name)
-      const announcement = await this.confirmChange({effect, question, streams: [streamOf(KV, name)]}, flags)
+      const announcement = await this.confirmChange({effect, question, streams: [toStreamName(KV, name)]}, flags)
 
       const removed = await removeBucket(api, KV, name, flags.force ? undefined : shown, announcement)
 

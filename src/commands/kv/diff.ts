@@ -4,12 +4,12 @@ import {Args, examples} from '../../lib/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {checkBucket} from '../../lib/jetstream/bucket/kind.ts'
 import {toJson} from '../../lib/json.ts'
-import {type DiffCounts, type Difference, diffBuckets} from '../../lib/kv/diff.ts'
+import {type DiffCounts, type KeyDifference, diffBuckets} from '../../lib/kv/diff.ts'
 import {checkPattern, patternsArg} from '../../lib/kv/entry.ts'
 import {counted, number} from '../../lib/output/human.ts'
 import {OutputStream} from '../../lib/output/stream.ts'
 
-export default class KvDiff extends NatsCommand<Difference> {
+export default class KvDiff extends NatsCommand<KeyDifference> {
   readonly impact = 'reads'
   static override summary = 'Compare two buckets'
   static override description =
@@ -32,7 +32,7 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
     const [one, other] = [await this.openBucket(first), await this.openBucket(second)]
 
     const output = new OutputStream()
-    const text = ({key, difference}: Difference) =>
+    const text = ({key, difference}: KeyDifference) =>
       difference === 'value' ? `differs: ${key}` : `only in ${difference === 'only_first' ? first : second}: ${key}`
     const counts = await diffBuckets(one, other, {
       keys,
@@ -47,7 +47,7 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
 
   private async openBucket(name: string): Promise<Bucket> {
     const slash = name.lastIndexOf('/')
-    const api = slash < 0 ? await this.jetstream() : await this.jetstreamOf(name.slice(0, slash))
+    const api = slash < 0 ? await this.jetstream() : await this.connectJetStream(name.slice(0, slash))
     return Bucket.open(api, bucketOf(name))
   }
 }

@@ -1,5 +1,5 @@
 import {isUtf8} from 'node:buffer'
-import {kindOf} from '../../lib/bodies/kind.ts'
+import {readBodyKind} from '../../lib/bodies/kind.ts'
 import {loadCompressions} from '../../lib/bodies/load.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {CliError} from '../../lib/errors.ts'
@@ -27,7 +27,7 @@ ${TTL_NOTE}`
     const entry = await currentValue(bucket, key)
     const {revision: expected} = entry
     const headers = entry.headers?.filter(describesValue)
-    const encoder = await this.encoder({encode: kindOf(headers)?.compression})
+    const encoder = await this.encoder({encode: readBodyKind(headers)?.compression})
     const value = await textOf(entry)
 
     // Editors end a file with a newline, which the value of a key seldom has.
@@ -56,7 +56,7 @@ const NEWLINE = 10
 /** The text of a value, which may be compressed. @throws CliError if it is not text */
 async function textOf({bucket, key, value, headers}: Entry): Promise<Buffer> {
   const name = `the value of ${bucket} > ${key}`
-  const {format, compression} = kindOf(headers) ?? {}
+  const {format, compression} = readBodyKind(headers) ?? {}
   // JSON cannot represent all types of other formats.
   if (format && format !== 'json')
     throw new CliError(`${name} is ${format}, not text`, {

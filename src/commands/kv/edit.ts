@@ -2,7 +2,7 @@ import {confirmation} from '../../lib/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {bucketInfo, bucketOf, KV} from '../../lib/jetstream/bucket/kind.ts'
+import {bucketInfo, toBucketName, KV} from '../../lib/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/kv/config.ts'
@@ -38,7 +38,7 @@ export default class KvEdit extends BucketEditCommand {
   private async adoptKeys(api: JetStreamApi, before: StreamInfo, announcement: Announcement): Promise<StreamInfo> {
     const {adoptKeys} = await import('../../lib/kv/detach.ts')
     const {interrupt: signal, warn} = this
-    const bucket = bucketOf(KV, before.config.name)!
+    const bucket = toBucketName(KV, before.config.name)!
     const {stored, removed} = await adoptKeys(api, before, {signal, warn, announcement})
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
     if (removed > 0) this.reportDeletion(`Removed ${counted(removed, 'message')} under the name of the origin`)

@@ -7,7 +7,7 @@ import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {type EntryRecord, isPattern, patternArg, renderEntry, toRecord} from '../../lib/kv/entry.ts'
 import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
-import {shownValueOf} from '../../lib/kv/read.ts'
+import {readShownValue} from '../../lib/kv/read.ts'
 
 export default class KvGet extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'
@@ -35,7 +35,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const printing = await this.printing(flags, 'entry')
     if (isPattern(key)) return this.getMany(bucket, key, flags, printing)
 
-    const found = await shownValueOf(await this.jetstream(), bucket, key, {revision, warn: this.warn})
+    const found = await readShownValue(await this.jetstream(), bucket, key, {revision, warn: this.warn})
 
     const {format, decoder} = printing
     const entry = decodeEntry(found, decoder)

@@ -7,7 +7,7 @@ import {minus, plus} from '../../lib/integers.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
-import {Import} from '../../lib/kv/import.ts'
+import {BucketImport} from '../../lib/kv/import.ts'
 import {checkEntries, countedEntries} from '../../lib/kv/record.ts'
 import {openStdin} from '../../lib/message/stdin.ts'
 import {counted, number} from '../../lib/output/human.ts'
@@ -47,7 +47,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       return {bucket: name, entries}
     }
-    const result = await new Import(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(openInput)
+    const result = await new BucketImport(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(openInput)
     const skipped = result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
     this.log(`Stored ${countedEntries(result.stored)} in ${name}${skipped}`)
     await this.reportReplaced(bucket, result.stored)

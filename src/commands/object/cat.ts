@@ -3,7 +3,7 @@ import {Args, examples} from '../../lib/flags.ts'
 import type {Integer} from '../../lib/integers.ts'
 import {bucketArg, ignoreDigest} from '../../lib/jetstream/bucket/flags.ts'
 import {findObject, type ObjectMeta} from '../../lib/object/meta.ts'
-import {readObject, type Sink, writeOutput} from '../../lib/object/read.ts'
+import {readObject, type ChunkSink, writeOutput} from '../../lib/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
   readonly impact = 'reads'
@@ -23,7 +23,7 @@ export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integ
     const api = await this.jetstream()
     const {warn, interrupt: signal} = this
 
-    const read = async (sink: Sink) => {
+    const read = async (sink: ChunkSink) => {
       for (const name of args.name) {
         const found = await findObject(api, args.bucket, name)
         await readObject(api, found, sink, {ignoreDigest: flags['ignore-digest']}, {signal, warn})

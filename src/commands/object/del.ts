@@ -11,7 +11,7 @@ import {
   removalFlags,
   removeBucket,
   removedBucket,
-  streamOf,
+  toStreamName,
 } from '../../lib/jetstream/bucket/kind.ts'
 import type {Announcement, LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {checkDeletable, describeContent} from '../../lib/jetstream/remove.ts'
@@ -82,7 +82,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   }
 
   private confirmIn(bucket: string, plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    return this.confirmChange({...plan, streams: [streamOf(OBJECT, bucket)]}, flags)
+    return this.confirmChange({...plan, streams: [toStreamName(OBJECT, bucket)]}, flags)
   }
 
   private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {

@@ -2,14 +2,14 @@ import {NatsCommand} from '../../lib/command.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {Args, bytes, filterFlag, force, header, metadataMap, repeatable, text} from '../../lib/flags.ts'
 import {bucketArg, progress} from '../../lib/jetstream/bucket/flags.ts'
-import {OBJECT, streamOf} from '../../lib/jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
 import type {LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {type HeaderList, parseHeaders} from '../../lib/message/headers.ts'
 import {openStdin, readsStdin} from '../../lib/message/stdin.ts'
 import {checkObjectName, findStored, nameOfFile} from '../../lib/object/meta.ts'
 import {checkChunkSize, putObject} from '../../lib/object/put.ts'
 import {renderObject} from '../../lib/object/render.ts'
-import {openSource, pipeSource, type Source} from '../../lib/object/source.ts'
+import {openSource, pipeSource, type UploadSource} from '../../lib/object/source.ts'
 import {bytes as formatBytes} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
@@ -45,7 +45,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const name = checkObjectName(flags.name ?? nameOfFile(args.file!))
     const [headers, metadata] = [valuesByName(parseHeaders(flags.header)), metadataMap(flags.metadata ?? [])]
 
-    const source: Source = isStdin ? pipeSource('stdin', openStdin()) : await openSource(args.file!)
+    const source: UploadSource = isStdin ? pipeSource('stdin', openStdin()) : await openSource(args.file!)
     try {
       const api = await this.jetstream()
       const chunkSize = checkChunkSize(api, flags['chunk-size'])
@@ -55,7 +55,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const plan: LossPlan = {
         effect: `store ${bucket} > ${name}`,
         question: `Replace existing file ${bucket} > ${name}?`,
-        streams: [streamOf(OBJECT, bucket)],
+        streams: [toStreamName(OBJECT, bucket)],
         asks: old && 'always',
       }
       const announcement = await this.announceLoss(plan, flags)

@@ -3,11 +3,11 @@ import {NatsCommand} from '../../lib/command.ts'
 import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/errors.ts'
 import {Args, examples, Flags, force} from '../../lib/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {OBJECT, streamOf} from '../../lib/jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
 import type {LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {readContents, refuseBroken} from '../../lib/object/contents.ts'
 import {
-  type Action,
+  type SyncAction,
   carryOut,
   isFolder,
   listFiles,
@@ -20,7 +20,7 @@ import {bytes, counted, shortList} from '../../lib/output/human.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
 
 export default class ObjectSync extends NatsCommand<
-  Pick<Action, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}
+  Pick<SyncAction, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}
 > {
   readonly impact = 'writes'
   override readonly impactOfFlags = {down: 'reads', delete: 'deletes'} as const
@@ -59,9 +59,9 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const noun = down ? 'file' : 'object'
     const place = down ? folder : `bucket ${bucket}`
 
-    const done: Action[] = []
+    const done: SyncAction[] = []
     let failed = 0
-    const report = (action: Action, error?: unknown) => {
+    const report = (action: SyncAction, error?: unknown) => {
       const problem = error === undefined ? undefined : describeError(error).message
       const {action: what, name, size} = action
       this.emit({action: what, name, size, dry_run: isDry || undefined, error: problem})
@@ -77,7 +77,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       for (const action of plan.actions) report(action, action.problem)
     } else {
       const question = this.listDeletions(plan, noun, place, flags)
-      const change = {effect: `synchronize ${place}`, streams: [streamOf(OBJECT, bucket)], ...question}
+      const change = {effect: `synchronize ${place}`, streams: [toStreamName(OBJECT, bucket)], ...question}
       const announcement = await this.announceLoss(change, flags)
       await carryOut(api, {folder, bucket}, plan.actions, {announcement, signal, warn, done: report})
       const deleted = done.filter(({action}) => action === 'delete').length

@@ -4,7 +4,7 @@ import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {ChangeWriter} from '../../lib/jetstream/output.ts'
 import {toJson} from '../../lib/json.ts'
 import {isRead, watchObjects} from '../../lib/object/contents.ts'
-import type {ObjectMeta, Stored} from '../../lib/object/meta.ts'
+import type {ObjectMeta, StoredObject} from '../../lib/object/meta.ts'
 import {describeContent} from '../../lib/object/render.ts'
 
 export default class ObjectWatch extends NatsCommand<ObjectMeta & {revision: Integer; time: string}> {
@@ -22,7 +22,7 @@ export default class ObjectWatch extends NatsCommand<ObjectMeta & {revision: Int
     const api = await this.jetstream()
     const writer = await ChangeWriter.open()
 
-    const show = (stored: Stored) => {
+    const show = (stored: StoredObject) => {
       if (!isRead(stored)) {
         warn(`The metadata on ${stored.subject} cannot be read`)
         return

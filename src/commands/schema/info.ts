@@ -2,7 +2,7 @@ import {stringify} from 'yaml'
 import {NatsCommand} from '../../lib/command.ts'
 import {NotFoundError} from '../../lib/errors.ts'
 import {Args, examples, Flags} from '../../lib/flags.ts'
-import {findType, schemaOf, suggestType} from '../../lib/schema/types.ts'
+import {findType, loadSchema, suggestType} from '../../lib/schema/types.ts'
 import {quote} from '../../lib/secrets.ts'
 
 export default class SchemaInfo extends NatsCommand {
@@ -19,7 +19,7 @@ export default class SchemaInfo extends NatsCommand {
     const {args, flags} = await this.parse(SchemaInfo)
     const type = findType(args.schema)
     if (!type) throw new NotFoundError(`there is no schema ${quote(args.schema)}`, suggestType(args.schema))
-    const schema = schemaOf(type)
+    const schema = loadSchema(type)
 
     if (flags.yaml) this.log(stringify(schema, {aliasDuplicateObjects: false, lineWidth: 0}).trimEnd())
     else this.log(JSON.stringify(schema, null, 2))

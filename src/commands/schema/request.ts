@@ -9,7 +9,7 @@ import {Requester} from '../../lib/message/requester.ts'
 import {openStdin, readBody} from '../../lib/message/stdin.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
 import {findType} from '../../lib/schema/types.ts'
-import {faultsOf, notValid, renderFaults} from '../../lib/schema/validate.ts'
+import {listFaults, notValid, renderFaults} from '../../lib/schema/validate.ts'
 
 export default class SchemaRequest extends NatsCommand {
   readonly impact = 'writes'
@@ -41,7 +41,7 @@ export default class SchemaRequest extends NatsCommand {
     const type = flags.schema ?? (isObject(response) ? response.type : undefined)
     if (typeof type !== 'string')
       throw new CliError('the response does not name its type', {hint: 'name it with --schema'})
-    const faults = faultsOf(response, type)
+    const faults = listFaults(response, type)
     const result = {schema: findType(type) ?? type, faults, response}
 
     if (flags.show) this.log(`${toJson(response, 2)}\n`)

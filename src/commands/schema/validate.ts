@@ -3,7 +3,7 @@ import {Args} from '../../lib/flags.ts'
 import {parseDocument} from '../../lib/json-file.ts'
 import {inputName, readInputText} from '../../lib/message/stdin.ts'
 import {findType} from '../../lib/schema/types.ts'
-import {faultsOf, notValid, renderFaults} from '../../lib/schema/validate.ts'
+import {listFaults, notValid, renderFaults} from '../../lib/schema/validate.ts'
 
 export default class SchemaValidate extends NatsCommand {
   readonly impact = 'reads'
@@ -26,7 +26,7 @@ export default class SchemaValidate extends NatsCommand {
     const name = args.file === '-' ? 'stdin' : args.file
     const text = await readInputText(args.file, {signal: this.interrupt})
 
-    const faults = faultsOf(parseDocument(inputName(args.file), text), args.schema)
+    const faults = listFaults(parseDocument(inputName(args.file), text), args.schema)
 
     if (faults.length > 0) {
       this.log(renderFaults(name, faults))

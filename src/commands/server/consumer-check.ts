@@ -1,5 +1,5 @@
 import {examples, filterFlag} from '../../lib/flags.ts'
-import {checkFlags, type Figure, nodeOf, peersOf, ReplicaCheck} from '../../lib/server/replica-check.ts'
+import {checkFlags, type ReplicaFigure, formatNode, formatPeers, ReplicaCheck} from '../../lib/server/replica-check.ts'
 import {consumerReplicas, type Replica} from '../../lib/server/replicas.ts'
 
 /** Counters are not compared, because they are only exact on the leader. */
@@ -11,7 +11,7 @@ const COMPARED = {
 }
 
 /** `3 [1, 5] 60 % | 3`: the last delivered stream sequence, its position in the stream, and the consumer sequence. */
-function delivered({state}: Replica, figure: Figure): string {
+function delivered({state}: Replica, figure: ReplicaFigure): string {
   if (!state) return ''
   const {first_seq, last_seq, delivered_stream_seq: last} = state
   const share = last_seq! > 0 ? Math.round((100 * Number(last)) / Number(last_seq)) : 0
@@ -19,7 +19,7 @@ function delivered({state}: Replica, figure: Figure): string {
   return `${figure('delivered_stream_seq')} ${bounds} | ${figure('delivered_consumer_seq')}`
 }
 
-const acknowledged = ({state}: Replica, figure: Figure) =>
+const acknowledged = ({state}: Replica, figure: ReplicaFigure) =>
   state ? `${figure('ack_floor_stream_seq')} | ${figure('ack_floor_consumer_seq')}` : ''
 
 const counters = ({state}: Replica) =>
@@ -56,14 +56,14 @@ export default class ServerConsumerCheck extends ReplicaCheck {
           ['Raft', 'raft_group'],
           ['Account', 'account'],
           ['Account ID', 'account_id'],
-          ['Node', nodeOf],
+          ['Node', formatNode],
           ['Delivered (S,C)', delivered],
           ['ACK Floor (S,C)', acknowledged],
           ['Counters', counters],
           ['Status', 'status'],
           ['Leader', 'leader'],
           ['Stream Cluster Leader', 'stream_leader'],
-          ['Peers', peersOf],
+          ['Peers', formatPeers],
         ],
       },
       flags,

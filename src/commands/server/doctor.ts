@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {CHECKS, type CheckName, diagnose, renderDiagnosis, systemOf} from '../../lib/diagnosis/doctor.ts'
+import {CHECKS, type CheckName, diagnose, renderDiagnosis, readWholeSystem} from '../../lib/diagnosis/doctor.ts'
 import {Exit, UsageError} from '../../lib/errors.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags.ts'
 import {archive} from '../../lib/system/flags.ts'
@@ -49,7 +49,7 @@ export default class ServerDoctor extends NatsCommand {
       throw new UsageError('--check clocks: an archive does not show how the clocks of servers differ')
     const checks = NAMES.filter((name) => (name === 'servers' || check.includes(name)) && !left.includes(name))
 
-    const system = await systemOf(await this.servers(flags.archive))
+    const system = await readWholeSystem(await this.servers(flags.archive))
     // A check that is asked for by name counts, even if it is only advice otherwise.
     const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
 

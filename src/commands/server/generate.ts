@@ -8,7 +8,7 @@ import {writeOwnFile} from '../../lib/files.ts'
 import {Args, examples, Flags, force, text, valueFlag, withFallbacks} from '../../lib/flags.ts'
 import {askChoice, askText} from '../../lib/output/ask.ts'
 import {quote} from '../../lib/secrets.ts'
-import {basics, type Server, type TemplateName, templates} from '../../lib/server/templates.ts'
+import {basics, type TemplateServer, type TemplateName, templates} from '../../lib/server/templates.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
@@ -80,12 +80,12 @@ export default class ServerGenerate extends NatsCommand {
     return {template, folder, files: Object.keys(files)}
   }
 
-  private async configurationFor(name: string, server: Server): Promise<Record<string, string>> {
+  private async configurationFor(name: string, server: TemplateServer): Promise<Record<string, string>> {
     const {chooseOperator} = await import('../../lib/auth/select.ts')
-    const {accountsOf} = await import('../../lib/auth/store.ts')
+    const {listAccounts} = await import('../../lib/auth/store.ts')
     const {serverConfig, untrustedAccounts} = await import('../../lib/auth/server-config.ts')
     const operator = await chooseOperator(name)
-    const accounts = accountsOf(operator)
+    const accounts = listAccounts(operator)
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)
     return {[`${server.name}.conf`]: basics(server) + serverConfig(operator, accounts, '"./jwt"')}
   }
@@ -93,7 +93,7 @@ export default class ServerGenerate extends NatsCommand {
 
 type Places = {hosts?: string; port?: number}
 
-function serversFor(suffixes: string[], name: string, {hosts = '127.0.0.1', port = 4222}: Places): Server[] {
+function serversFor(suffixes: string[], name: string, {hosts = '127.0.0.1', port = 4222}: Places): TemplateServer[] {
   if (!/^[\w-]+$/.test(name))
     throw new UsageError(`--name: ${quote(name)} is invalid: use only letters, digits, - and _`)
   const given = hosts.split(',').map((host) => host.trim())

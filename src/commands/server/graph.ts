@@ -3,7 +3,7 @@ import {Args, examples, Flags} from '../../lib/flags.ts'
 import {growth, plus} from '../../lib/integers.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
 import {conform} from '../../lib/system/conform.ts'
-import {answersOf, byNameOrId, onlyServer} from '../../lib/system/servers.ts'
+import {collectAnswers, byNameOrId, onlyServer} from '../../lib/system/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {
@@ -32,7 +32,7 @@ export default class ServerGraph extends NatsCommand {
 
     const [messages, requests, errors] = [growth(), growth(), growth()]
     const sample = async (): Promise<{[caption: string]: number | undefined}> => {
-      const {answers} = await answersOf(servers, {kind: 'STATSZ', select: byNameOrId(server), expect: 1})
+      const {answers} = await collectAnswers(servers, {kind: 'STATSZ', select: byNameOrId(server), expect: 1})
       const {cpu, mem, connections, sent, received, jetstream} = conform(answers[0]!.data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
       // -j sets --json, which a graph does not support.

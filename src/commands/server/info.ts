@@ -4,7 +4,7 @@ import {Args, examples} from '../../lib/flags.ts'
 import {renderServerInfo} from '../../lib/server/info.ts'
 import type {Answer} from '../../lib/system/answer.ts'
 import {archive} from '../../lib/system/flags.ts'
-import {answersOf, byNameOrId, type Selection} from '../../lib/system/servers.ts'
+import {collectAnswers, byNameOrId, type ServerSelection} from '../../lib/system/servers.ts'
 import type {Varz} from '../../messages/monitoring.ts'
 
 export default class ServerInfo extends NatsCommand {
@@ -20,13 +20,13 @@ export default class ServerInfo extends NatsCommand {
     const {server: word} = args
     const select = word ? byNameOrId(word) : flags.archive ? {} : await this.connected()
     const servers = await this.servers(flags.archive)
-    const {answers} = await answersOf(servers, {kind: 'VARZ', select, expect: flags.archive ? undefined : 1})
+    const {answers} = await collectAnswers(servers, {kind: 'VARZ', select, expect: flags.archive ? undefined : 1})
     const {server, data} = only(answers)
     this.log(renderServerInfo(server, data))
     return data as Varz
   }
 
-  private async connected(): Promise<Selection> {
+  private async connected(): Promise<ServerSelection> {
     const {server_id: id, server_name: name} = (await this.connect()).info!
     return {id, name}
   }

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {timeoutFrom} from '../../lib/connection/settings.ts'
+import {resolveTimeout} from '../../lib/connection/settings.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {examples, Flags, text} from '../../lib/flags.ts'
 import {SUITES, type Suite} from '../../lib/local-server/apt.ts'
@@ -30,7 +30,7 @@ export default class ServerInstall extends NatsCommand {
 
     const suite = flags.suite as Suite | undefined
     const onStep = (step: string) => this.notice(step)
-    const installed = await installServer({version, suite, timeout: timeoutFrom(flags, process.env).value, onStep})
+    const installed = await installServer({version, suite, timeout: resolveTimeout(flags, process.env).value, onStep})
 
     this.log(
       `${installed.source === 'cache' ? 'Already installed' : 'Installed'} nats-server ${installed.version}: ${installed.path}`,

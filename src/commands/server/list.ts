@@ -8,7 +8,7 @@ import {
   orderServers,
   renderClusters,
   renderServers,
-  rowOf,
+  toServerRow,
   type ServerRow,
   serversCsv,
 } from '../../lib/server/list.ts'
@@ -47,7 +47,7 @@ export default class ServerList extends NatsCommand {
     const found: (ServerRow & {whole?: {server: ServerInfo; statsz: Statsz}})[] = []
     const read = (answer: Answer) => {
       const {server, data: statsz} = answer
-      found.push({...rowOf(answer), whole: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined})
+      found.push({...toServerRow(answer), whole: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined})
     }
     const question = {kind: 'STATSZ', select: selected(flags), expect: expect || undefined} as const
     const {faults, active} = await servers.ask(question, read)

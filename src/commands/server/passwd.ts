@@ -2,7 +2,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {UsageError} from '../../lib/errors.ts'
 import {Flags, valueFlag, withFallbacks} from '../../lib/flags.ts'
 import {askSecret} from '../../lib/output/ask.ts'
-import {generatePassword, hashPassword, problemWith, readPassword} from '../../lib/server/password.ts'
+import {generatePassword, hashPassword, findPasswordProblem, readPassword} from '../../lib/server/password.ts'
 
 const DEFAULT_COST = 11
 const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>
@@ -38,7 +38,7 @@ export default class ServerPasswd extends NatsCommand {
   async run() {
     const {flags} = await this.parse(ServerPasswd)
     const password = flags.generate ? generatePassword() : await givenPassword(flags.pass)
-    const problem = problemWith(password)
+    const problem = findPasswordProblem(password)
     if (problem) throw new UsageError(problem)
 
     const hash = await hashPassword(password, flags.cost ?? DEFAULT_COST)
@@ -53,5 +53,5 @@ export default class ServerPasswd extends NatsCommand {
 
 async function givenPassword(flag?: string): Promise<string> {
   if (flag === '-') return readPassword()
-  return flag ?? (process.env.PASSWORD || askSecret('Password', '--pass', problemWith))
+  return flag ?? (process.env.PASSWORD || askSecret('Password', '--pass', findPasswordProblem))
 }

@@ -7,7 +7,7 @@ import {plot} from '../../lib/output/plot.ts'
 import {renderTable} from '../../lib/output/table.ts'
 import {columns, rows} from '../../lib/output/terminal.ts'
 import type {Answer, Fault} from '../../lib/system/answer.ts'
-import {answersOf, complete} from '../../lib/system/servers.ts'
+import {collectAnswers, complete} from '../../lib/system/servers.ts'
 import {delay} from '../../lib/timer.ts'
 
 const ROUND_MS = 1000
@@ -60,7 +60,7 @@ export default class ServerPing extends NatsCommand {
     let missing: Fault[] = []
     for (let round = 0; round < rounds; round++) {
       const next = performance.now() + ROUND_MS
-      const asked = answersOf(servers, {kind: 'STATSZ', expect}).catch((error) => {
+      const asked = collectAnswers(servers, {kind: 'STATSZ', expect}).catch((error) => {
         if (round === 0 || !(error instanceof CliError && error.exitCode === ExitCode.Timeout)) throw error
         return {answers: [], faults: []}
       })

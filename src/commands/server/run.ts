@@ -97,13 +97,13 @@ const findOperator = async (name: string) => (await import('../../lib/auth/selec
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function configFor(operator: Operator): Promise<string> {
-  const {accountsOf} = await import('../../lib/auth/store.ts')
+  const {listAccounts} = await import('../../lib/auth/store.ts')
   const {serverConfig} = await import('../../lib/auth/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
   guard({folder})
   const file = join(folder, 'server.conf')
   // Each server has a TMPDIR of its own.
-  await writeFile(file, `host: 127.0.0.1\n${serverConfig(operator, accountsOf(operator), '$TMPDIR')}`)
+  await writeFile(file, `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$TMPDIR')}`)
   return file
 }
 

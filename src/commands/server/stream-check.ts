@@ -1,5 +1,5 @@
 import {examples, filterFlag} from '../../lib/flags.ts'
-import {checkFlags, nodeOf, peersOf, ReplicaCheck} from '../../lib/server/replica-check.ts'
+import {checkFlags, formatNode, formatPeers, ReplicaCheck} from '../../lib/server/replica-check.ts'
 import {streamReplicas} from '../../lib/server/replicas.ts'
 
 const COMPARED = {
@@ -34,11 +34,11 @@ export default class ServerStreamCheck extends ReplicaCheck {
           ['Raft', 'raft_group'],
           ['Account', 'account'],
           ['Account ID', 'account_id'],
-          ['Node', nodeOf],
+          ['Node', formatNode],
           ...Object.entries(COMPARED).map(([figure, label]): [string, string] => [label, figure]),
           ['Status', 'status'],
           ['Leader', 'leader'],
-          ['Peers', peersOf],
+          ['Peers', formatPeers],
         ],
         table: {right: [5, 6, 7, 8, 9, 10, 11], shorten: [14, 0], drop: [14, 3, 1, 13, 7, 8, 9, 6, 10, 2]},
       },

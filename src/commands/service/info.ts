@@ -4,7 +4,7 @@ import {emptyIsNone, examples, Flags, readPattern} from '../../lib/flags.ts'
 import {
   instanceArgs,
   instanceFlags,
-  instancesOf,
+  selectInstances,
   matchStats,
   renderInfo,
   withEndpoints,
@@ -29,7 +29,7 @@ export default class ServiceInfo extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ServiceInfo)
-    const whose = instancesOf(args, flags)
+    const whose = selectInstances(args, flags)
     const pattern = readPattern('--endpoint', flags.endpoint)
 
     const {timeout} = await this.settings()

@@ -1,7 +1,7 @@
 import {Args, Flags, mayBeEmpty} from '../../lib/flags.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {RequestCommand, requestFlags} from '../../lib/request/command.ts'
-import {errorOf, findEndpoint, Services} from '../../lib/service/services.ts'
+import {readServiceError, findEndpoint, Services} from '../../lib/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
   readonly impact = 'writes'
@@ -37,6 +37,6 @@ If the service returns an error, it is printed with its code, and the exit code 
     if (flags.all && replies < instances)
       this.warn(`${instances} instances share the requests: ${replies} of them will answer`)
     const options = {subject, replies, untilEmpty: false, timeout: timeout.value}
-    await this.exchange(requests, {...options, fault: errorOf})
+    await this.exchange(requests, {...options, fault: readServiceError})
   }
 }

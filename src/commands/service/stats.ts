@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {examples} from '../../lib/flags.ts'
-import {instanceArgs, instanceFlags, instancesOf, renderStats} from '../../lib/service/info.ts'
+import {instanceArgs, instanceFlags, selectInstances, renderStats} from '../../lib/service/info.ts'
 import {complete, Services} from '../../lib/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {
@@ -12,7 +12,7 @@ export default class ServiceStats extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ServiceStats)
-    const whose = instancesOf(args, flags)
+    const whose = selectInstances(args, flags)
 
     const {timeout} = await this.settings()
     const services = new Services(await this.connect(), timeout.value)

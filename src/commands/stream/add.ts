@@ -17,7 +17,7 @@ import {
   buildStream,
   commandLine,
   contradictions,
-  draftOf,
+  createDraft,
   type StreamOptions,
 } from '../../lib/stream/config/flags.ts'
 import {askStream} from '../../lib/stream/config/questions.ts'
@@ -64,7 +64,7 @@ export default class StreamAdd extends NatsCommand {
 
     if (isDraft) {
       if (file) checkKnownFields(file, STREAM_FIELDS)
-      const draft = file ? config : draftOf(config)
+      const draft = file ? config : createDraft(config)
       if (flags.validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
       if (flags.output !== undefined) {
         writeNamedFile(flags.output, `${toJson(draft, 2)}\n`, this.warn)

@@ -9,7 +9,7 @@ import {
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
-  sliceOf,
+  resolveSlice,
   toStored,
 } from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
@@ -45,7 +45,7 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
     const interrupt = follow ? this.interrupt : undefined
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream)
-    const slice = await sliceOf(api, stream, flags, this.warn)
+    const slice = await resolveSlice(api, stream, flags, this.warn)
     if (!slice || limit === 0) return
 
     const writer = new MessageWriter(stream, printing)

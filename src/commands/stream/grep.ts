@@ -6,18 +6,18 @@ import {checkName} from '../../lib/jetstream/name.ts'
 import {writeMessages} from '../../lib/jetstream/output.ts'
 import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import type {Message} from '../../lib/message/headers.ts'
-import {compileMatcher, contextWindow, type Place} from '../../lib/stream/grep.ts'
+import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/stream/grep.ts'
 import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
-  sliceOf,
+  resolveSlice,
   toStored,
 } from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
-const PLACES: Place[] = ['body', 'headers', 'subject']
+const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
 
 export default class StreamGrep extends NatsCommand<StoredRecord> {
   readonly impact = 'reads'
@@ -71,7 +71,7 @@ The exit code is 1 if nothing matches.`
       fixed: flags['fixed-strings'],
       ignoreCase: flags['ignore-case'],
       invert: flags['invert-match'],
-      places: flags.in as Place[],
+      places: flags.in as GrepPlace[],
       jsonPath: flags['json-path'],
     })
     checkName('stream', stream)
@@ -79,7 +79,7 @@ The exit code is 1 if nothing matches.`
     const printing = await this.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
     const api = await this.jetstream()
-    const slice = await sliceOf(api, stream, flags, this.warn)
+    const slice = await resolveSlice(api, stream, flags, this.warn)
 
     const {form, decoder} = printing
     const writer = new MessageWriter(stream, printing)

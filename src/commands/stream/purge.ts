@@ -10,8 +10,8 @@ import {checkAsShown, checkDeletable} from '../../lib/jetstream/remove.ts'
 import {type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
 import {counted} from '../../lib/output/human.ts'
-import {SeveralCommand, type Step} from '../../lib/several/command.ts'
-import {areStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
+import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
+import {selectsMultipleStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {renderStreamState} from '../../lib/stream/info.ts'
 import {renderSelected} from '../../lib/stream/selected.ts'
 
@@ -21,7 +21,7 @@ const CONCURRENCY = 4
 type Options = PurgeSelection & {force?: boolean}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
-export default class StreamPurge extends SeveralCommand {
+export default class StreamPurge extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete messages, but keep the stream'
   static override description = `${PATTERNS} --subject, --seq and --keep apply to each stream.`
@@ -54,7 +54,7 @@ export default class StreamPurge extends SeveralCommand {
       return countPurged(api, info, selection, this.warn)
     }
 
-    if (await areStreams(api, words)) {
+    if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
       const counts = await mapConcurrently(streams, CONCURRENCY, count)
       const total = counts.reduce(plus, 0)
@@ -79,7 +79,7 @@ export default class StreamPurge extends SeveralCommand {
     return this.changeOne({effect, streams: [step.name], isChange: expected > 0}, {...step, run}, flags)
   }
 
-  private purge(api: JetStreamApi, info: StreamInfo, expected: Integer, {force, ...selection}: Options): Step<Purged> {
+  private purge(api: JetStreamApi, info: StreamInfo, expected: Integer, {force, ...selection}: Options): BulkStep<Purged> {
     const {name} = info.config
     return {
       name,

@@ -14,7 +14,7 @@ import {
   renderReplication,
   renderReport,
   renderReportCsv,
-  replicationsOf,
+  listReplications,
   sortStreams,
   toDot,
 } from '../../lib/stream/report.ts'
@@ -79,7 +79,7 @@ async function createReport(api: JetStreamApi, flags: Given<typeof StreamReport.
   const streams = sortStreams(items, order).filter(
     ({config, cluster}) => isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
   )
-  const replication = replicationsOf(streams)
+  const replication = listReplications(streams)
   const leaders = countLeaders(streams.map(({cluster}) => cluster))
 
   const text = (): Text => {

@@ -7,8 +7,8 @@ import {forecastDeletedStream} from '../../lib/jetstream/loss/forecast.ts'
 import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
 import {describeContent, infoForRemoval, removeStream} from '../../lib/jetstream/remove.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
-import {SeveralCommand, type Step} from '../../lib/several/command.ts'
-import {areStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
+import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
+import {selectsMultipleStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {describeStreams, renderSelected} from '../../lib/stream/selected.ts'
 
 /** Number of streams whose origins are examined at the same time. */
@@ -16,7 +16,7 @@ const CONCURRENCY = 4
 
 type Removed = {stream: string; deleted: boolean; messages?: Integer; dry_run?: boolean}
 
-export default class StreamRm extends SeveralCommand {
+export default class StreamRm extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete streams'
   static override description = PATTERNS
@@ -33,7 +33,7 @@ export default class StreamRm extends SeveralCommand {
     if (flags.force && words.length === 0) throw new UsageError('--force needs the name of the stream')
     const api = await this.jetstream()
 
-    if (await areStreams(api, words)) {
+    if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
       const steps = streams.map((info) => this.removal(api, info.config.name, info, flags))
       const effect = `delete ${describeStreams(streams)}`
@@ -53,7 +53,7 @@ export default class StreamRm extends SeveralCommand {
     name: string,
     info: StreamInfo | undefined,
     {force}: {force?: boolean},
-  ): Step<Removed> {
+  ): BulkStep<Removed> {
     return {
       name,
       expected: removed(name, info),

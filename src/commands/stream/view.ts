@@ -9,7 +9,7 @@ import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import {Translation} from '../../lib/message/program.ts'
 import {askYes} from '../../lib/output/ask.ts'
 import {isInputTerminal, isOutputTerminal} from '../../lib/output/terminal.ts'
-import {MessageWriter, type Stored, type StoredRecord, sliceOf, toStored} from '../../lib/stream/messages.ts'
+import {MessageWriter, type StreamMessage, type StoredRecord, resolveSlice, toStored} from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
 const MAX_PAGE = 25
@@ -46,14 +46,14 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
     let from: Position = flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
     for (;;) {
-      const page: Stored[] = []
+      const page: StreamMessage[] = []
       const message: Receiver['message'] = (frame, delivery) => {
         const stored = toStored(frame, delivery)
         stored.message.data = Buffer.from(stored.message.data)
         return page.push(stored) === size
       }
       const subject = flags.subject === undefined ? [] : [flags.subject]
-      const slice = await sliceOf(api, stream, {subject, from}, this.warn)
+      const slice = await resolveSlice(api, stream, {subject, from}, this.warn)
       if (slice) await readSlice(api, slice, {message}, {warn: this.warn})
       for (const stored of page) {
         const {message} = stored

@@ -18,7 +18,7 @@ const SIGNATURES: {[oid: string]: string} = {
 }
 
 /** The certificate of a server, followed by those of its CAs, as DER. */
-export function chainOf({peer}: ShownCertificate): Buffer[] {
+export function listCertificateChain({peer}: ShownCertificate): Buffer[] {
   const chain: Buffer[] = []
   // A root certificate is its own issuer.
   for (let at = peer; at?.raw && !chain.some((raw) => raw.equals(at.raw)); at = at.issuerCertificate) chain.push(at.raw)

@@ -1,15 +1,15 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {greatest, type Integer} from '../integers.ts'
-import {type AccountInfo, tiersOf, type Usage} from '../jetstream/requirements.ts'
+import {type AccountInfo, listTiers, type Usage} from '../jetstream/requirements.ts'
 import {isNearLimit} from '../jetstream/stream-health.ts'
 import {bytes, duration, goDuration, number} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'
 import {type Permissions, type SubjectPermissions, userInfo} from '../system/requests.ts'
-import {peerAddressOf, securityOf} from '../wire/internals.ts'
+import {getPeerAddress, getSecurity} from '../wire/internals.ts'
 
 export function accountSections(info: AccountInfo, maxPayload: number): Section[] {
   const {domain, tiers, storage = 0, memory = 0, streams = 0, consumers = 0} = info
-  const list: [string, Usage][] = tiers ? tiersOf(info) : [['Default', info]]
+  const list: [string, Usage][] = tiers ? listTiers(info) : [['Default', info]]
   return [
     {title: `JetStream Account Information${domain ? ` for domain ${domain}` : ''}`, rows: []},
     {
@@ -57,7 +57,7 @@ function tierSections(name: string, usage: Usage): Section[] {
 
 /** Warnings for limits that are almost reached. */
 export function accountWarnings(info: AccountInfo): string[] {
-  const list: [string, Usage][] = info.tiers ? tiersOf(info) : [['', info]]
+  const list: [string, Usage][] = info.tiers ? listTiers(info) : [['', info]]
   return list.flatMap(([name, usage]) => {
     const limits = usage.limits ?? {}
     const pairs = [
@@ -83,7 +83,7 @@ export async function identify(nc: NatsConnection) {
   await nc.flush()
   const rtt = Math.round((performance.now() - started) * 1e6)
   const info = nc.info!
-  const security = securityOf(nc)
+  const security = getSecurity(nc)
   return {
     user: user ?? '',
     account: account ? `${name ?? account} (${account})` : '',
@@ -96,7 +96,7 @@ export async function identify(nc: NatsConnection) {
     headers: info.headers === true,
     max_payload: info.max_payload,
     url: `${security ? 'tls' : 'nats'}://${nc.getServer()}`,
-    address: peerAddressOf(nc),
+    address: getPeerAddress(nc),
     server_id: info.server_id,
     server_version: info.version,
     server_name: info.server_name,

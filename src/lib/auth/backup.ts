@@ -7,12 +7,12 @@ import {parseDocument} from '../json-file.ts'
 import type {WholeOperator} from './change.ts'
 import type {Type} from './claims.ts'
 import {readJwt} from './jwt.ts'
-import {fromBase64, keyIn, seal, unseal} from './nkeys.ts'
+import {fromBase64, extractKey, seal, unseal} from './nkeys.ts'
 import {storedOperator} from './render.ts'
 import type {Operator} from './store.ts'
 
 /** Creates a backup in the format of the Go client, with all seeds. @param key a curve key to encrypt it for */
-export function backupOf(operator: Operator, key?: KeyPair): string {
+export function createBackup(operator: Operator, key?: KeyPair): string {
   const text = toJson(storedOperator(operator, {secrets: true}))
   return key ? Buffer.from(seal(Buffer.from(text), key, key)).toString('base64') : text
 }
@@ -38,7 +38,7 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
       throw new CliError(`${file} is not a backup of an operator`)
     const {name, token, key, signingKeys} = entity
     for (const seed of [key, ...list(signingKeys)])
-      if (isObject(seed)) keys.push(keyIn(String(seed.key), `${file}: the key of ${type} ${name}`))
+      if (isObject(seed)) keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
     return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
   }
   const {name, jwt, entity: operator} = check(parseDocument(file, text), 'operator')

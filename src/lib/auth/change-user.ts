@@ -16,17 +16,17 @@ import {
   isBearerRefused,
   isRevoked,
   isScoped,
-  plainKeysOf,
-  plainSignerOf,
+  listPlainKeys,
+  findPlainSigner,
   readAccount,
   readUser,
   revokedUntil,
-  roleOf,
+  findUserRole,
   saveKey,
   signerAmong,
   type User,
   userFile,
-  userSignersOf,
+  listUserSigners,
 } from './store.ts'
 import {checkRoleTags} from './user-limits.ts'
 
@@ -43,9 +43,9 @@ export async function createUser(known: Account, name: string, nats: UserLimits 
     const account = readAccount(known.operator, known.name) ?? known
     const file = userFile(account, name)
     refuseTaken(file, 'user', name)
-    if (signer !== undefined && !userSignersOf(account).includes(signer))
+    if (signer !== undefined && !listUserSigners(account).includes(signer))
       throw new CliError(`account ${account.name} no longer has the signing key ${signer}`)
-    const signing = signer === undefined ? plainSignerOf(account) : signerAmong([signer], `account ${account.name}`)
+    const signing = signer === undefined ? findPlainSigner(account) : signerAmong([signer], `account ${account.name}`)
     const jwt = signUser({name, iss: '', sub: key.getPublicKey(), nats: {type: 'user', ...nats}}, account, signing)
     saveKey(key)
     writeOwnFile(file, jwt)
@@ -60,7 +60,7 @@ function signUser(claims: User['claims'], account: Account, signer: KeyPair): st
   const iss = signer.getPublicKey()
   const user = {claims: {...claims, iss}, account}
   if (isBearerRefused(user)) throw bearerRefused(account)
-  const role = roleOf(user)
+  const role = findUserRole(user)
   if (role) checkRoleTags(role, nats.tags, account.claims.nats.tags)
   const signed = {...claims, nats: iss === sub ? nats : {...nats, issuer_account: sub}}
   return signJwt(signed, signer, revokedUntil(account.claims, claims.sub) + 1)
@@ -76,7 +76,7 @@ export async function changeUser(user: User, change: (nats: User['claims']['nats
       (claims) => change(claims.nats),
       (claims) => signUser(claims, account, userSigner(saved)),
       {
-        isAccepted: userSignersOf(account).includes(saved.claims.iss) && !isRevoked(saved) && !isBearerRefused(saved),
+        isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved) && !isBearerRefused(saved),
       },
     )
     const creds = credsFile(account.operator.name, account.name, user.name)
@@ -89,12 +89,12 @@ export async function changeUser(user: User, change: (nats: User['claims']['nats
 /** Finds the key to sign a user with. If the user's role was removed, any other key would change its permissions. */
 function userSigner(user: User): KeyPair {
   const {name, claims, account} = user
-  const role = roleOf(user)
-  if (!role && isScoped(claims) && !plainKeysOf(account).includes(claims.iss))
+  const role = findUserRole(user)
+  if (!role && isScoped(claims) && !listPlainKeys(account).includes(claims.iss))
     throw new CliError(`account ${account.name} no longer has the role of user ${quote(name)}`, {
       hint: 'servers reject this user: remove it, and add it with another role',
     })
-  return role ? signerAmong([role.key], `account ${account.name}`) : plainSignerOf(account, claims.iss)
+  return role ? signerAmong([role.key], `account ${account.name}`) : findPlainSigner(account, claims.iss)
 }
 
 /** Creates a JWT with another expiry for a user, without storing it. */

@@ -14,7 +14,7 @@ import {
   type Account,
   accountFile,
   accountFolder,
-  accountSignersOf,
+  listAccountSigners,
   type Entity,
   isTrusted,
   nscFolder,
@@ -152,7 +152,7 @@ export async function createAccount(
   signer?: string,
 ): Promise<Account> {
   checkName(name, 'account')
-  const signers = accountSignersOf(operator)
+  const signers = listAccountSigners(operator)
   if (signer !== undefined && !signers.includes(signer))
     throw new UsageError(
       `${quote(signer)} is not a key that signs accounts of operator ${operator.name}`,
@@ -187,7 +187,7 @@ export async function changeAccount(
     const saved = readAccount(operator, account.name) ?? account
     const {iss} = saved.claims
     // Prefer the key that signed the account before.
-    const signers = accountSignersOf(operator).toSorted((a, b) => Number(b === iss) - Number(a === iss))
+    const signers = listAccountSigners(operator).toSorted((a, b) => Number(b === iss) - Number(a === iss))
     const added = [...keys]
     const changed = resigned(
       saved,

@@ -11,7 +11,7 @@ import {checkRenaming} from './imports.ts'
 import {isCurrent, readJwt} from './jwt.ts'
 import {
   type Account,
-  accountsOf,
+  listAccounts,
   credsFile,
   hasKey,
   isBearerRefused,
@@ -19,9 +19,9 @@ import {
   isTrusted,
   keyFile,
   operators,
-  roleOf,
-  userSignersOf,
-  usersOf,
+  findUserRole,
+  listUserSigners,
+  listUsers,
 } from './store.ts'
 import {restricts} from './user-limits.ts'
 
@@ -65,8 +65,8 @@ export function checkStore(only: string | undefined, expiry: number) {
   }
 
   const all = operators(onBroken).filter(({name}) => only === undefined || name === only)
-  const accounts = all.flatMap((operator) => accountsOf(operator, onBroken))
-  const users = accounts.flatMap((account) => usersOf(account, onBroken))
+  const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
+  const users = accounts.flatMap((account) => listUsers(account, onBroken))
   for (const operator of all) checkCommon(`operator ${operator.name}`, operator.claims)
   for (const account of accounts) {
     const object = `account ${account.name}`
@@ -78,12 +78,12 @@ export function checkStore(only: string | undefined, expiry: number) {
   for (const user of users) {
     const object = `user ${user.name} of ${user.account.name}`
     checkCommon(object, user.claims)
-    if (!userSignersOf(user.account).includes(user.claims.iss))
+    if (!listUserSigners(user.account).includes(user.claims.iss))
       find('signers', 'critical', object, `signed by ${user.claims.iss}`)
     if (isBearerRefused(user)) find('rejected', 'critical', object, 'its account does not allow bearer users')
     if (isRevoked(user))
       find('revoked', 'warning', object, 'create new ones: nats auth user edit, then nats auth user credential')
-    const {pub, sub} = roleOf(user)?.template ?? user.claims.nats
+    const {pub, sub} = findUserRole(user)?.template ?? user.claims.nats
     if (!restricts(pub) && !restricts(sub)) find('permissions', 'warning', object, 'no permissions set')
     checkMode(object, credsFile(user.account.operator.name, user.account.name, user.name))
   }
@@ -131,7 +131,7 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
 function isActivation(token: string, source: Account): boolean {
   try {
     const {claims} = readJwt(token, 'activation token', 'activation')
-    return isCurrent(claims) && [source.claims.sub, ...userSignersOf(source)].includes(claims.iss)
+    return isCurrent(claims) && [source.claims.sub, ...listUserSigners(source)].includes(claims.iss)
   } catch {
     return false
   }

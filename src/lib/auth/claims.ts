@@ -66,12 +66,12 @@ export type Revocations = {[key: string]: Seconds}
 export type Mapping = {subject: string; weight?: number; cluster?: string}
 export type Mappings = {[source: string]: Mapping[]}
 
-export type Kind = 'stream' | 'service'
+export type ClaimsKind = 'stream' | 'service'
 
 export type Export = {
   name?: string
   subject: string
-  type: Kind
+  type: ClaimsKind
   token_req?: boolean
   revocations?: Revocations
   response_type?: string
@@ -89,7 +89,7 @@ export type Import = {
   token?: string
   /** The subject in the importing account, if different. */
   local_subject?: string
-  type: Kind
+  type: ClaimsKind
   share?: boolean
   allow_trace?: boolean
 }
@@ -115,4 +115,4 @@ export type UserLimits = {
 
 export type Rules = {allow?: string[]; deny?: string[]}
 
-export type ActivationClaims = {subject: string; kind: Kind}
+export type ActivationClaims = {subject: string; kind: ClaimsKind}

@@ -5,13 +5,13 @@ import {isCurrent} from './jwt.ts'
 import {renderAccountClaims, shownTime} from './render.ts'
 import {
   type Account,
-  accountsOf,
+  listAccounts,
   ignoreBroken,
   isRevoked,
   isScoped,
   operators,
-  rolesOf,
-  userSignersOf,
+  listRoles,
+  listUserSigners,
 } from './store.ts'
 import {permissionSections} from './user-limits.ts'
 
@@ -22,8 +22,8 @@ function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signe
   for (const operator of operators(ignoreBroken)) {
     if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss))
       return {signer: {operator: operator.name}}
-    const account = accountsOf(operator, ignoreBroken).find(({claims}) => claims.sub === (nats.issuer_account ?? iss))
-    const role = account && rolesOf(account).find(({key}) => key === iss)
+    const account = listAccounts(operator, ignoreBroken).find(({claims}) => claims.sub === (nats.issuer_account ?? iss))
+    const role = account && listRoles(account).find(({key}) => key === iss)
     if (account) return {account, role, signer: {operator: operator.name, account: account.name, role: role?.role}}
   }
   return {signer: {}}
@@ -59,7 +59,7 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     signer.account && `account ${signer.account}`,
     signer.operator && `operator ${signer.operator}`,
   ]
-  const isRemoved = nats.type === 'user' && account !== undefined && !userSignersOf(account).includes(iss)
+  const isRemoved = nats.type === 'user' && account !== undefined && !listUserSigners(account).includes(iss)
   const signedBy = isRemoved
     ? `a key that account ${account.name} no longer has: servers reject it`
     : names.filter(Boolean).join(' of ') || 'an unknown key'

@@ -4,7 +4,7 @@ import {CliError, ExitCode, NotFoundError} from '../errors.ts'
 import {streamAt, writeOwnFile} from '../files.ts'
 import {readInputBytes, readInputText} from '../message/stdin.ts'
 import {MASK, mayBeSecret, quote} from '../secrets.ts'
-import {keyIn, kindOfKey, seedOf} from './nkeys.ts'
+import {extractKey, kindOfKey, getSeed} from './nkeys.ts'
 import {findKey, keyFile, type User} from './store.ts'
 
 /*
@@ -26,11 +26,11 @@ export const readInput = (file: string, signal?: AbortSignal, maxSize = MAX_SIZE
 export const readText = (file: string, signal?: AbortSignal) => readInputText(file, {name: shownFile(file), signal})
 
 export const readKey = async (file: string, signal?: AbortSignal): Promise<KeyPair> =>
-  keyIn(await readText(file, signal), shownFile(file))
+  extractKey(await readText(file, signal), shownFile(file))
 
 /** Reads a key that is given as a public key or as a file. */
 export const readPublicKey = async (keyOrFile: string): Promise<KeyPair> =>
-  kindOfKey(keyOrFile) ? keyIn(keyOrFile, 'the key') : readKey(keyOrFile)
+  kindOfKey(keyOrFile) ? extractKey(keyOrFile, 'the key') : readKey(keyOrFile)
 
 /** Refuses to replace a file, which may be the only copy of a key, without --force. */
 export function refuseExisting(file: string, force = false): void {
@@ -65,7 +65,7 @@ NKEY Seed printed below can be used to sign and prove identity.
 NKEYs are sensitive and should be treated as secrets.
 
 -----BEGIN USER NKEY SEED-----
-${seedOf(key)}
+${getSeed(key)}
 ------END USER NKEY SEED------
 
 *************************************************************

@@ -7,7 +7,7 @@ import type {ActivationClaims, Export, Import} from './claims.ts'
 import {kindName, localSubject} from './exports.ts'
 import {readJwt, signJwt} from './jwt.ts'
 import {kindOfKey} from './nkeys.ts'
-import {type Account, accountsOf, ignoreBroken, plainSignerOf} from './store.ts'
+import {type Account, listAccounts, ignoreBroken, findPlainSigner} from './store.ts'
 
 export const importFlags = {
   local: filterFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
@@ -26,8 +26,8 @@ export function applyImportFlags(imported: Import, {local, share, traceable}: Gi
 }
 
 /** Finds the account to import from by its name or public key. `source` is undefined if the account is not stored. */
-export function sourceOf(account: Account, wanted: string): {key: string; source?: Account} {
-  const source = accountsOf(account.operator).find(({name, claims}) => name === wanted || claims.sub === wanted)
+export function findSourceAccount(account: Account, wanted: string): {key: string; source?: Account} {
+  const source = listAccounts(account.operator).find(({name, claims}) => name === wanted || claims.sub === wanted)
   const key = source?.claims.sub ?? wanted
   if (kindOfKey(key) !== 'account')
     throw new UsageError(
@@ -82,7 +82,7 @@ function exportFor(source: Account, {subject, type}: Import, own: string): Expor
 
 function activation(source: Account, {name, subject, type}: Import, own: string): string {
   const {sub} = source.claims
-  const signer = plainSignerOf(source)
+  const signer = findPlainSigner(source)
   const issuer = signer.getPublicKey() === sub ? {} : {issuer_account: sub}
   return signJwt<ActivationClaims>(
     {name, iss: '', sub: own, nats: {type: 'activation', subject, kind: type, ...issuer}},
@@ -111,7 +111,7 @@ function checkActivation(text: string, {account, subject, type}: Import, own: st
 
 /** Refuses an import of subjects that the account itself exports, directly or through other accounts. */
 export function checkCycle(account: Account, imported: Import): void {
-  const accounts = new Map(accountsOf(account.operator).map((one) => [one.claims.sub, one]))
+  const accounts = new Map(listAccounts(account.operator).map((one) => [one.claims.sub, one]))
   const seen = new Set<string>()
   const follow = ({account: key, subject, type}: Import, path: string[]): void => {
     const source = accounts.get(key)
@@ -190,4 +190,4 @@ export function renderImport(imported: Import, source?: string): string {
 
 /** The name of the exporting account, if it is stored. */
 export const sourceName = (account: Account, {account: key}: Import): string | undefined =>
-  accountsOf(account.operator, ignoreBroken).find(({claims}) => claims.sub === key)?.name
+  listAccounts(account.operator, ignoreBroken).find(({claims}) => claims.sub === key)?.name

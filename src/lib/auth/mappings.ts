@@ -40,14 +40,14 @@ export async function parseMappings(text: string, file: string): Promise<Mapping
 export const isWeight = (text: string): boolean => /^\d{1,3}$/.test(text) && Number(text) >= 1 && Number(text) <= 100
 
 /** The targets of a source subject. Checks own properties only, because a subject can be named `constructor`. */
-export function targetsOf(mappings: Mappings = {}, source: string): Mapping[] {
+export function listTargets(mappings: Mappings = {}, source: string): Mapping[] {
   if (Object.hasOwn(mappings, source)) return mappings[source]!
   throw new NotFoundError(`mapping not found: ${quote(source)}`)
 }
 
 /** Servers read a missing weight as 100. */
-export const weightOf = ({weight}: Mapping): number => weight || 100
-const sumOf = (targets: Mapping[]) => targets.reduce((sum, target) => sum + weightOf(target), 0)
+export const getWeight = ({weight}: Mapping): number => weight || 100
+const sumOf = (targets: Mapping[]) => targets.reduce((sum, target) => sum + getWeight(target), 0)
 
 /** Adds targets to the mapping of a subject. Refuses mappings that servers would reject. */
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
@@ -74,7 +74,7 @@ export function renderMapping(source: string, targets: Mapping[]): string {
   const rows = targets.flatMap((mapping): (Row | null)[] => [
     ['Source', source],
     ['Target', mapping.subject],
-    ['Weight', weightOf(mapping)],
+    ['Weight', getWeight(mapping)],
     ['Cluster', mapping.cluster || undefined],
     null,
   ])

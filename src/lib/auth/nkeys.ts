@@ -43,7 +43,7 @@ const SEED_BYTES = 32
  *
  * @param where the name of the text in errors, which never quote it
  */
-export function keyIn(text: string, where: string): KeyPair {
+export function extractKey(text: string, where: string): KeyPair {
   const [seed] = SEED.exec(text) ?? []
   const [key] = seed ? [] : (PUBLIC.exec(text) ?? [])
   if (!seed && !key)
@@ -55,7 +55,7 @@ export function keyIn(text: string, where: string): KeyPair {
   }
 }
 
-export const seedOf = (pair: KeyPair): string => Buffer.from(pair.getSeed()).toString()
+export const getSeed = (pair: KeyPair): string => Buffer.from(pair.getSeed()).toString()
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'
 
@@ -80,7 +80,7 @@ function checksum(bytes: Uint8Array): number {
 }
 
 /** Creates a key from 32 given bytes, which the NATS library cannot do. */
-export function keyFrom(kind: KeyKind, random: Uint8Array): KeyPair {
+export function createKeyFromBytes(kind: KeyKind, random: Uint8Array): KeyPair {
   const role = KEY_KINDS[kind]
   const head = [Prefix.Seed | (role >> 5), (role & 31) << 3]
   const bytes = Buffer.from([...head, ...random, 0, 0])
@@ -89,11 +89,11 @@ export function keyFrom(kind: KeyKind, random: Uint8Array): KeyPair {
 }
 
 export function keyFromEntropy(kind: KeyKind, entropy: Uint8Array): KeyPair {
-  if (entropy.length >= SEED_BYTES) return keyFrom(kind, entropy.subarray(0, SEED_BYTES))
+  if (entropy.length >= SEED_BYTES) return createKeyFromBytes(kind, entropy.subarray(0, SEED_BYTES))
   throw new UsageError(`--entropy: the file has ${entropy.length} bytes, but a key needs ${SEED_BYTES}`)
 }
 
-export const newKey = (kind: KeyKind): KeyPair => keyFrom(kind, randomBytes(SEED_BYTES))
+export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, randomBytes(SEED_BYTES))
 
 /** Four letters take a minute or two, each further letter 32 times as long. */
 const MAX_VANITY_LENGTH = 4
@@ -110,14 +110,14 @@ export async function vanityKey(kind: KeyKind, letters: string, signal: AbortSig
     publicKeyEncoding: {format: 'der', type: 'spki'},
     privateKeyEncoding: {format: 'der', type: 'pkcs8'},
   }
-  // Three times as fast as keyFrom().
+  // Three times as fast as createKeyFromBytes().
   const generate = () =>
     KEY_KINDS[kind] === Prefix.Curve ? generateKeyPairSync('x25519', der) : generateKeyPairSync('ed25519', der)
   for (;;) {
     for (let i = 0; i < KEYS_PER_TURN; i++) {
       const {publicKey, privateKey} = generate()
       const start = base32(Buffer.from([KEY_KINDS[kind], ...publicKey.subarray(-SEED_BYTES).subarray(0, 4)]))
-      if (start.startsWith(wanted, 2)) return keyFrom(kind, privateKey.subarray(-SEED_BYTES))
+      if (start.startsWith(wanted, 2)) return createKeyFromBytes(kind, privateKey.subarray(-SEED_BYTES))
     }
     await new Promise(setImmediate)
     signal.throwIfAborted()

@@ -3,18 +3,18 @@ import {type Row, renderRecord, type Section} from '../output/record.ts'
 import {MASK} from '../secrets.ts'
 import {hasJetStream, limitSections} from './account-limits.ts'
 import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './claims.ts'
-import {seedOf} from './nkeys.ts'
+import {getSeed} from './nkeys.ts'
 import {isSystem} from './select.ts'
 import {
   type Account,
-  accountsOf,
+  listAccounts,
   findKey,
   ignoreBroken,
   isRevoked,
   type Operator,
-  roleOf,
+  findUserRole,
   type User,
-  usersOf,
+  listUsers,
 } from './store.ts'
 import {permissionSections} from './user-limits.ts'
 
@@ -28,7 +28,7 @@ const configuration = (headline: string, rows: Row[], sections: Section[] = []):
 
 export function renderOperator(operator: Operator): string {
   const {sub, exp, nats} = operator.claims
-  const accounts = accountsOf(operator, ignoreBroken)
+  const accounts = listAccounts(operator, ignoreBroken)
   const system = accounts.find(isSystem)
   return configuration(`Operator ${operator.name} (${sub})`, [
     ['Name', operator.name],
@@ -48,7 +48,7 @@ export function renderAccount(account: Account): string {
     ['Operator', account.operator.name],
     ['System Account', isSystem(account)],
   ]
-  return renderAccountClaims(account.name, account.claims, about, usersOf(account, ignoreBroken).length)
+  return renderAccountClaims(account.name, account.claims, about, listUsers(account, ignoreBroken).length)
 }
 
 /** Renders the claims of an account that may not be in the store. @param about additional rows */
@@ -79,7 +79,7 @@ export function renderAccountClaims(
 
 export function renderUser(user: User): string {
   const {sub, iss, exp, nats} = user.claims
-  const role = roleOf(user)
+  const role = findUserRole(user)
   const {account} = user
   const limits = role?.template ?? nats
   const rows: Row[] = [
@@ -116,7 +116,7 @@ type Options = {
 function storedKey(publicKey: string, {secrets}: Options) {
   if (!secrets) return {key: MASK}
   const key = findKey(publicKey)
-  return key ? {key: seedOf(key)} : null
+  return key ? {key: getSeed(key)} : null
 }
 
 const storedKeys = (keys: (string | {key: string})[] | undefined, options: Options) =>
@@ -127,11 +127,11 @@ export const storedOperator = (operator: Operator, options: Options = {}) => ({
   key: storedKey(operator.claims.sub, options),
   token: operator.jwt,
   signingKeys: storedKeys(operator.claims.nats.signing_keys, options),
-  accounts: accountsOf(operator).map((account) => storedAccount(account, options)),
+  accounts: listAccounts(operator).map((account) => storedAccount(account, options)),
 })
 
 export function storedAccount(account: Account, options: Options = {}) {
-  const users = usersOf(account).map((user) => storedUser(user, options))
+  const users = listUsers(account).map((user) => storedUser(user, options))
   return {
     name: account.name,
     key: storedKey(account.claims.sub, options),

@@ -3,7 +3,7 @@ import {CliError, ExitCode, NotFoundError} from '../errors.ts'
 import {isObject, tryJson} from '../jetstream/api.ts'
 import {quote} from '../secrets.ts'
 import {conform} from '../system/conform.ts'
-import {answersOf, noSystemAccount, type Servers} from '../system/servers.ts'
+import {collectAnswers, noSystemAccount, type Servers} from '../system/servers.ts'
 import type {AccountClaims, Claims} from './claims.ts'
 import {readJwt} from './jwt.ts'
 import {kindOfKey} from './nkeys.ts'
@@ -45,7 +45,7 @@ const isNoResponders = (error: unknown): boolean =>
   error instanceof Error && (error.name === 'NoResponders' || isNoResponders(error.cause))
 
 export async function serverNames(servers: Servers): Promise<string[]> {
-  const {answers, faults} = await answersOf(servers, {kind: 'STATSZ'})
+  const {answers, faults} = await collectAnswers(servers, {kind: 'STATSZ'})
   return [...answers.map(({server}) => server.name), ...faults.map(({server = 'a server'}) => server)].sort()
 }
 
@@ -83,10 +83,10 @@ function readUpdate(text: string): Update {
   return {server: server.name, ok, message: error.description || why}
 }
 
-export type Found = {jwt: string; claims: Claims<AccountClaims>}
+export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
 
 /** Returns an account as stored on the servers; `memory` if no server stores accounts. */
-export async function lookUp(audience: Audience, key: string): Promise<Found | undefined | 'memory'> {
+export async function lookUp(audience: Audience, key: string): Promise<ResolvedAccount | undefined | 'memory'> {
   const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', true)
   if (!responses) return 'memory'
   const jwt = responses.find(Boolean)
@@ -94,7 +94,7 @@ export async function lookUp(audience: Audience, key: string): Promise<Found | u
 }
 
 /** Finds an account on the servers by name or public key. */
-export async function query(audience: Audience, wanted: string): Promise<Found> {
+export async function query(audience: Audience, wanted: string): Promise<ResolvedAccount> {
   const isKey = kindOfKey(wanted) === 'account'
   const keys = isKey ? [wanted] : await listKeys(audience)
   const names = []

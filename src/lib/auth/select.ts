@@ -9,7 +9,7 @@ import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 import {configFolder} from '../platform.ts'
 import {quote} from '../secrets.ts'
 import type {Role} from './claims.ts'
-import {type Account, accountsOf, type Operator, operators, type User, usersOf} from './store.ts'
+import {type Account, listAccounts, type Operator, operators, type User, listUsers} from './store.ts'
 
 export const operatorFlag = text('OPERATOR', 'Operator of the account (default: the selected one, or the only one)')
 export const operatorArg = Args.string({description: 'Operator (default: the selected one, or the only one)'})
@@ -87,7 +87,7 @@ export const isSystem = ({claims, operator}: Account): boolean => claims.sub ===
 /** Returns the named account, or else the only one besides the system account, or the one that the user picks. */
 export async function chooseAccount(name: string | undefined, operatorName?: string): Promise<Account> {
   const operator = await chooseOperator(operatorName)
-  const all = accountsOf(operator)
+  const all = listAccounts(operator)
   const hint = 'create one: nats auth account add NAME'
   if (name !== undefined) return find(all, name, 'account', hint)
   const own = all.filter((account) => !isSystem(account))
@@ -98,7 +98,7 @@ export async function chooseAccount(name: string | undefined, operatorName?: str
 /** Returns the user that `userArgs` name, or else the only one, or the one that the user picks. */
 export async function chooseUser(args: {name?: string; account?: string}, operatorName?: string): Promise<User> {
   const account = await chooseAccount(args.account, operatorName)
-  const all = usersOf(account)
+  const all = listUsers(account)
   const hint = `create one: nats auth user add NAME ${account.name}`
   if (args.name !== undefined) return find(all, args.name, 'user', hint)
   if (all.length === 0) throw new NotFoundError(`account ${account.name} has no user`, hint)
@@ -108,12 +108,12 @@ export async function chooseUser(args: {name?: string; account?: string}, operat
 /** A signing key of an account. Only roles have a template. */
 export type SigningKey = {key: string} & Partial<Role>
 
-export const signingKeysOf = ({claims}: Account): SigningKey[] =>
+export const listSigningKeys = ({claims}: Account): SigningKey[] =>
   (claims.nats.signing_keys ?? []).map((key) => (typeof key === 'string' ? {key} : key))
 
 /** Finds a signing key by the name of its role or by its public key. */
 export const findRole = (account: Account, wanted?: string): SigningKey =>
-  findOne(signingKeysOf(account), wanted, {
+  findOne(listSigningKeys(account), wanted, {
     noun: 'role',
     names: ({role, key}) => [key, role],
     label: ({role, key}) => (role ? `${role} (${key})` : key),

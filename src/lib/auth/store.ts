@@ -7,7 +7,7 @@ import {largest} from '../integers.ts'
 import {dataHome} from '../platform.ts'
 import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from './claims.ts'
 import {readJwt} from './jwt.ts'
-import {keyIn, seedOf} from './nkeys.ts'
+import {extractKey, getSeed} from './nkeys.ts'
 
 /*
  * The store of nsc, which the Go client also uses:
@@ -49,10 +49,10 @@ const fail: OnBroken = (error) => {
 export const operators = (onBroken = fail): Operator[] =>
   readAll(join(nscFolder(), 'stores'), '', onBroken, readOperator)
 
-export const accountsOf = (operator: Operator, onBroken = fail): Account[] =>
+export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
   readAll(join(operatorFolder(operator.name), 'accounts'), '', onBroken, (name) => readAccount(operator, name))
 
-export const usersOf = (account: Account, onBroken = fail): User[] =>
+export const listUsers = (account: Account, onBroken = fail): User[] =>
   readAll(join(accountFolder(account.operator.name, account.name), 'users'), '.jwt', onBroken, (name) =>
     readUser(account, name),
   )
@@ -103,13 +103,13 @@ export function findKey(publicKey: string): KeyPair | undefined {
   const file = keyFile(publicKey)
   const text = readIfExists(file)
   if (text === undefined) return undefined
-  const key = keyIn(text, file)
+  const key = extractKey(text, file)
   if (key.getPublicKey() !== publicKey) throw new CliError(`${file} has another key`)
   return key
 }
 
 export function saveKey(key: KeyPair): void {
-  writeOwnFile(keyFile(key.getPublicKey()), seedOf(key))
+  writeOwnFile(keyFile(key.getPublicKey()), getSeed(key))
   const ignore = join(keysFolder(), '.gitignore')
   if (!existsSync(ignore)) replaceFile(ignore, '**/*.nk\n**/*.creds\n')
 }
@@ -127,23 +127,23 @@ export function signerAmong(publicKeys: string[], owner: string): KeyPair {
   })
 }
 
-export const accountSignersOf = ({claims: {sub, nats}}: Operator): string[] => [
+export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] => [
   ...(nats.strict_signing_key_usage ? [] : [sub]),
   ...(nats.signing_keys ?? []),
 ]
 
 /** Whether the operator still has the key that signed an account; otherwise servers reject the account. */
-export const isTrusted = ({claims, operator}: Account): boolean => accountSignersOf(operator).includes(claims.iss)
+export const isTrusted = ({claims, operator}: Account): boolean => listAccountSigners(operator).includes(claims.iss)
 
 /** The keys that may sign activation tokens, and users without a role. */
-export const plainKeysOf = ({claims: {sub, nats}, operator}: Account): string[] => [
+export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[] => [
   ...(operator.claims.nats.strict_signing_key_usage ? [] : [sub]),
   ...(nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
 ]
 
 /** Returns one of these keys with its seed, if possible the `preferred` one. */
-export function plainSignerOf(account: Account, preferred?: string): KeyPair {
-  const keys = plainKeysOf(account).toSorted((a, b) => Number(b === preferred) - Number(a === preferred))
+export function findPlainSigner(account: Account, preferred?: string): KeyPair {
+  const keys = listPlainKeys(account).toSorted((a, b) => Number(b === preferred) - Number(a === preferred))
   if (keys.length > 0) return signerAmong(keys, `account ${account.name}`)
   const hint = account.claims.nats.signing_keys?.length
     ? 'give the user one of its roles: --key ROLE'
@@ -152,17 +152,17 @@ export function plainSignerOf(account: Account, preferred?: string): KeyPair {
 }
 
 /** The roles of an account: signing keys that determine the permissions of their users. */
-export const rolesOf = ({claims}: Account): Role[] =>
+export const listRoles = ({claims}: Account): Role[] =>
   (claims.nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [] : [key]))
 
-export const userSignersOf = (account: Account): string[] => [
-  ...plainKeysOf(account),
-  ...rolesOf(account).map(({key}) => key),
+export const listUserSigners = (account: Account): string[] => [
+  ...listPlainKeys(account),
+  ...listRoles(account).map(({key}) => key),
 ]
 
 type Checked = Pick<User, 'claims' | 'account'>
 
-export const roleOf = ({claims, account}: Checked) => rolesOf(account).find(({key}) => key === claims.iss)
+export const findUserRole = ({claims, account}: Checked) => listRoles(account).find(({key}) => key === claims.iss)
 
 /** Whether a user has, or had, a role: it then has no limits of its own. */
 export const isScoped = ({nats}: User['claims']): boolean =>
@@ -179,4 +179,4 @@ export const isRevoked = ({claims, account}: Checked) => revokedUntil(account.cl
 
 /** Whether a user is a bearer user although the account does not allow it. */
 export const isBearerRefused = (user: Checked): boolean =>
-  Boolean((roleOf(user)?.template ?? user.claims.nats).bearer_token && user.account.claims.nats.limits?.disallow_bearer)
+  Boolean((findUserRole(user)?.template ?? user.claims.nats).bearer_token && user.account.claims.nats.limits?.disallow_bearer)

@@ -6,16 +6,16 @@ import {globalFlags} from '../flags.ts'
 import type {Announcement, LossFlags} from '../jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../output/human.ts'
 import {RateBar} from '../output/progress.ts'
-import type {Environment, Observer} from './engine.ts'
+import type {EngineEnvironment, BenchmarkObserver} from './engine.ts'
 import {type BenchOptions, readPayload} from './flags.ts'
-import {type BenchmarkPlan, type Kind, kinds} from './kinds/index.ts'
-import {planFacts, type Role} from './plan.ts'
-import {planOf, unusedFlags} from './plan-of.ts'
+import {type BenchmarkPlan, type BenchKindName, kinds} from './kinds/index.ts'
+import {planFacts, type ClientRole} from './plan.ts'
+import {createPlan, unusedFlags} from './plan-of.ts'
 import {labelled} from './report/figures.ts'
 import {openReports, type ReportPaths} from './report/files.ts'
 import type {AgentFacts, BenchmarkResult} from './result.ts'
-import {expectedIn, measuredIn, rolesOf, sharesOf} from './shares.ts'
-import {wordsOf} from './words.ts'
+import {countExpectedMessages, getMeasuredClients, assignRoles, assignShares} from './shares.ts'
+import {toAgentWords} from './words.ts'
 
 type ReportFlags = ReportPaths & LossFlags & {progress?: boolean}
 type AgentFlags = {agents?: string; 'control-context'?: string}
@@ -35,17 +35,17 @@ export abstract class BenchCommand extends NatsCommand {
   }
 
   /** @param words the flags and the subject, for agents */
-  protected async bench(kind: Kind, options: Options, words: string[] = []): Promise<BenchmarkResult> {
+  protected async bench(kind: BenchKindName, options: Options, words: string[] = []): Promise<BenchmarkResult> {
     this.finishChanges()
     const payload = readPayload(options)
-    const plan = planOf(kind, options, payload?.length)
+    const plan = createPlan(kind, options, payload?.length)
     const unused = unusedFlags(kind, options).map((flag) => `--${flag}`)
     if (unused.length > 0) this.warn(`Ignored without --create: ${unused.join(', ')}`)
     const {csv, hgrm, histogram, html} = options
     const reports = openReports({csv, hgrm, histogram, html}, this.warn)
     const {runBench} = await import('./engine.ts')
     const host = await this.host(options)
-    host.agents?.checkClients(rolesOf(plan).length)
+    host.agents?.checkClients(assignRoles(plan).length)
     const announcement = await this.announcePlans([plan], options)
     for (const line of startLines(plan)) this.notice(line)
     if (options.progress !== false) this.progress = await progressView(plan)
@@ -59,7 +59,7 @@ export abstract class BenchCommand extends NatsCommand {
     return result
   }
 
-  protected async host(flags: AgentFlags = {}): Promise<Environment> {
+  protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
     this.grace = GRACE_MS
     const agents = await this.findAgents(flags)
     const [connection, settings, api] = await Promise.all([this.connect(), this.settings(), this.jetstream()])
@@ -68,7 +68,7 @@ export abstract class BenchCommand extends NatsCommand {
     return {settings, connection, api, agents, warn: this.warn, signal: this.interrupt, version, command}
   }
 
-  private async findAgents({agents, 'control-context': context}: AgentFlags): Promise<Environment['agents']> {
+  private async findAgents({agents, 'control-context': context}: AgentFlags): Promise<EngineEnvironment['agents']> {
     if (agents === undefined) {
       if (context !== undefined) throw new UsageError('--control-context needs --agents')
       return undefined
@@ -112,8 +112,8 @@ export abstract class BenchCommand extends NatsCommand {
 export abstract class KindCommand extends BenchCommand {
   async run(): Promise<BenchmarkResult> {
     const {args, flags, raw} = await this.parse(this.ctor)
-    const kind = this.ctor.id.split(':').slice(1).join(' ') as Kind
-    return this.bench(kind, {...args, ...flags} as Options, wordsOf(kind, raw))
+    const kind = this.ctor.id.split(':').slice(1).join(' ') as BenchKindName
+    return this.bench(kind, {...args, ...flags} as Options, toAgentWords(kind, raw))
   }
 }
 
@@ -141,8 +141,8 @@ function startLines(plan: BenchmarkPlan): string[] {
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${typeof value === 'number' ? number(value) : value}`)
     .sort()
-  const roles = rolesOf(plan)
-  const shares = sharesOf(plan, roles)
+  const roles = assignRoles(plan)
+  const shares = assignShares(plan, roles)
   const lines = roles.slice(0, MAX_LINES).map((role, i) => {
     const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
     return `[${i + 1}] Starting ${isMixed ? `Core NATS ${role}` : title}, ${taskOf(plan, role, count)}`
@@ -151,26 +151,26 @@ function startLines(plan: BenchmarkPlan): string[] {
   return [`Starting ${title} benchmark [${facts.join(', ')}]`, ...lines]
 }
 
-function taskOf({kind, way}: BenchmarkPlan, role: Role, count = Infinity): string {
+function taskOf({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
   if (kinds[kind].isEndless && count === Infinity) return 'hit control-c to stop'
-  const verbs: {[role in Role]?: string} = {
+  const verbs: {[role in ClientRole]?: string} = {
     publisher: 'publishing',
     putter: 'publishing',
     requester: way === undefined || way === 'request' ? 'requesting' : 'publishing',
     responder: 'answering',
     getter: 'trying to get',
   }
-  const verb = verbs[role] ?? (measuredIn(kind).share === 'pool' ? 'sharing' : 'expecting')
+  const verb = verbs[role] ?? (getMeasuredClients(kind).share === 'pool' ? 'sharing' : 'expecting')
   return `${verb} ${count === Infinity ? 'messages' : counted(count, 'message')}`
 }
 
-type ProgressView = Observer & {clear(): void}
+type ProgressView = BenchmarkObserver & {clear(): void}
 
 /** Shows progress and rate while a benchmark runs; undefined if stderr is not a terminal. */
 async function progressView(plan: BenchmarkPlan): Promise<ProgressView | undefined> {
   const createBar = await RateBar.forTerminal()
   if (!createBar) return undefined
-  const total = expectedIn(plan)
+  const total = countExpectedMessages(plan)
   let bar: RateBar | undefined
   const clear = () => bar?.clear()
   return {

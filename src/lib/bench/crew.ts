@@ -6,45 +6,45 @@ import {largest} from '../integers.ts'
 import {BenchClient, ClientRun} from './client.ts'
 import {shiftClock, until} from './clock.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
-import type {Member, Role, RunTime} from './plan.ts'
+import type {GroupMember, ClientRole, RunTime} from './plan.ts'
 import type {AgentFacts, ClientLoad} from './result.ts'
-import {orderOf, poolOf, type RunOrder, rolesOf, within} from './shares.ts'
+import {createRunOrder, countPoolMessages, type RunOrder, assignRoles, within} from './shares.ts'
 import {type ClientReport, Tally} from './tally.ts'
-import {type Facts, Pool, type Workload} from './workload/workload.ts'
+import {type WorkloadFacts, MessagePool, type Workload} from './workload/workload.ts'
 
 /** Everything that a crew needs to start. It can be sent to another thread. */
-export type CrewOptions = {
+export type GroupOptions = {
   plan: BenchmarkPlan
   /** The file of --payload. */
   payload?: Uint8Array
   id: string
-  facts: Facts
-  members: Member[]
+  facts: WorkloadFacts
+  members: GroupMember[]
   settings: Settings
   receiving?: Settings
   counters: SharedArrayBuffer
   pool: SharedArrayBuffer
 }
 
-export type CrewReport = {clients: ClientReport[]; load: ClientLoad}
+export type GroupReport = {clients: ClientReport[]; load: ClientLoad}
 
-export type CrewEvents = {
+export type GroupEvents = {
   warn(text: string): void
   failed(client: number, why: Described): void
   published(client: number, messages: number): void
 }
 
 /** Some clients of a benchmark: in this thread, in another thread, or on an agent. */
-export interface Crew {
-  readonly members: Member[]
+export interface ClientGroup {
+  readonly members: GroupMember[]
   readonly agent?: AgentFacts
   /** Maximum delay of a command to this crew, in milliseconds. */
   readonly lead?: number
   /** Prepares a run, so that no early message of another client is missed. */
-  arm(order: RunOrder): Promise<void>
-  run(time: RunTime): Promise<CrewReport>
+  prepare(order: RunOrder): Promise<void>
+  run(time: RunTime): Promise<GroupReport>
   /** Passes the number of messages that each publisher sent to the clients, when all publishers are done. */
-  conclude(published: Map<number, number>): void
+  reportPublished(published: Map<number, number>): void
   stop(): void
   close(): Promise<void>
 }
@@ -55,17 +55,17 @@ export interface Crew {
  * @param number from 0; -1 is the warm-up
  * @param shift for agents: by how many milliseconds the coordinator's clock is ahead
  */
-export async function armAll(crews: Crew[], options: CrewOptions, number: number, shift?: number): Promise<void> {
+export async function prepareAll(crews: ClientGroup[], options: GroupOptions, number: number, shift?: number): Promise<void> {
   const {plan, facts, members, counters, pool} = options
   const possible = within(plan, facts.available)
-  const roles = rolesOf(plan)
+  const roles = assignRoles(plan)
   new Float64Array(counters).fill(0)
-  new Pool(pool).fill(poolOf(possible, number, members, roles.length))
-  await Promise.all(crews.map((crew) => crew.arm({...orderOf(possible, number, roles), shift})))
+  new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))
+  await Promise.all(crews.map((crew) => crew.prepare({...createRunOrder(possible, number, roles), shift})))
 }
 
 /** Waits for all crews. If one fails, closes the others and throws its error. */
-export async function startAll<C extends Crew>(starting: Promise<C>[]): Promise<C[]> {
+export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): Promise<C[]> {
   const outcomes = await Promise.allSettled(starting)
   const failed = outcomes.find((outcome) => outcome.status === 'rejected')
   const crews = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
@@ -80,31 +80,31 @@ export const worstLoad = (loads: ClientLoad[]): ClientLoad => ({
 })
 
 /** What the latencies of a client measure. */
-function latencyOf({kind, way}: BenchmarkPlan, role: Role): string {
+function latencyOf({kind, way}: BenchmarkPlan, role: ClientRole): string {
   if (way === 'deliver') return 'delivery'
   const {clients, subscribers} = kinds[kind]
   return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
 }
 
-type RunningClient = {member: Member; client: BenchClient; workload: Workload}
+type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
 
-export class LocalCrew implements Crew {
-  readonly members: Member[]
-  private readonly options: CrewOptions
-  private readonly events: CrewEvents
+export class LocalGroup implements ClientGroup {
+  readonly members: GroupMember[]
+  private readonly options: GroupOptions
+  private readonly events: GroupEvents
   private readonly clients: RunningClient[] = []
   private cancel = new AbortController()
-  conclude: (published: Map<number, number>) => void = () => {}
+  reportPublished: (published: Map<number, number>) => void = () => {}
 
-  private constructor(options: CrewOptions, events: CrewEvents) {
+  private constructor(options: GroupOptions, events: GroupEvents) {
     this.options = options
     this.members = options.members
     this.events = events
   }
 
-  static async start(options: CrewOptions, events: CrewEvents): Promise<LocalCrew> {
-    const crew = new LocalCrew(options, events)
-    const pool = new Pool(options.pool)
+  static async start(options: GroupOptions, events: GroupEvents): Promise<LocalGroup> {
+    const crew = new LocalGroup(options, events)
+    const pool = new MessagePool(options.pool)
     const {warn} = events
     try {
       for (const member of options.members) {
@@ -121,12 +121,12 @@ export class LocalCrew implements Crew {
     }
   }
 
-  async arm({number, shares, shift}: RunOrder): Promise<void> {
+  async prepare({number, shares, shift}: RunOrder): Promise<void> {
     if (shift !== undefined) shiftClock(shift)
     this.cancel = new AbortController()
     const cancelled = this.cancel.signal
     const published = deferred<Map<number, number>>()
-    this.conclude = published.resolve
+    this.reportPublished = published.resolve
     const counters = new Float64Array(this.options.counters)
     for (const {member, client, workload} of this.clients) {
       const tally = new Tally(counters, member.client)
@@ -137,7 +137,7 @@ export class LocalCrew implements Crew {
     }
   }
 
-  async run(time: RunTime): Promise<CrewReport> {
+  async run(time: RunTime): Promise<GroupReport> {
     const delay = monitorEventLoopDelay({resolution: 10})
     await until(time.start, this.cancel.signal)
     delay.enable()
@@ -192,7 +192,7 @@ export type EventMessage =
   | {say: 'failed'; client: number; why: Described}
   | {say: 'published'; client: number; messages: number}
 
-export const sendEvents = (send: (message: EventMessage) => void): CrewEvents => ({
+export const sendEvents = (send: (message: EventMessage) => void): GroupEvents => ({
   warn: (text) => send({say: 'warn', text}),
   failed: (client, why) => send({say: 'failed', client, why}),
   published: (client, messages) => send({say: 'published', client, messages}),
@@ -203,20 +203,20 @@ export type CrewMessage =
   | EventMessage
   | {say: 'broken'; why: Described}
   | {say: 'ready' | 'armed' | 'closed' | 'clock'}
-  | {say: 'report'; report: CrewReport}
+  | {say: 'report'; report: GroupReport}
 
 type Waiting = {resolve(answer: unknown): void; reject(error: unknown): void}
 
 /** Clients in another thread or on another machine. Each order has one answer. */
-export abstract class RemoteCrew<Order extends object> {
-  readonly members: Member[]
-  protected readonly events: CrewEvents
+export abstract class RemoteGroup<Order extends object> {
+  readonly members: GroupMember[]
+  protected readonly events: GroupEvents
   /** The error after which the crew sends no more answers. */
   private failure: unknown
   /** Orders without an answer yet, by the name of the expected answer. */
   private readonly waiting = new Map<string, Waiting>()
 
-  constructor(members: Member[], events: CrewEvents) {
+  constructor(members: GroupMember[], events: GroupEvents) {
     this.members = members
     this.events = events
   }

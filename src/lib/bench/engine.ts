@@ -7,24 +7,24 @@ import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {goDuration} from '../output/human.ts'
 import type {Agents} from './agent/agents.ts'
 import {clock, sleep} from './clock.ts'
-import {armAll, type Crew, type CrewEvents, type CrewOptions, LocalCrew} from './crew.ts'
+import {prepareAll, type ClientGroup, type GroupEvents, type GroupOptions, LocalGroup} from './crew.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
-import {type AgentFacts, type BenchmarkResult, environmentOf, type Run, serverFacts} from './result.ts'
-import {durationOf, measuredIn, rolesOf} from './shares.ts'
+import {type AgentFacts, type BenchmarkResult, describeEnvironment, type Run, serverFacts} from './result.ts'
+import {getRunDuration, getMeasuredClients, assignRoles} from './shares.ts'
 import {sharedCounters} from './tally.ts'
 import {startHere} from './threads.ts'
 import {
   type EarlyEnd,
   isIncomplete,
   missingMessages,
-  runOf,
+  combineRun,
   spread,
   sum,
   TimelineRecorder,
-  verdictOf,
-  warningsOf,
+  findFailure,
+  listWarnings,
 } from './totals.ts'
-import type {Setup} from './workload/workload.ts'
+import type {WorkloadSetup} from './workload/workload.ts'
 
 /** Time between the order to run and the start of the run, so that all threads are ready. */
 const LEAD_MS = 50
@@ -35,7 +35,7 @@ const CHECK_INTERVAL_MS = 50
 const FIRST_MESSAGE = 10
 
 /** The environment of a benchmark. */
-export type Environment = {
+export type EngineEnvironment = {
   settings: Settings
   version: string
   /** The command line, for reports. */
@@ -47,15 +47,15 @@ export type Environment = {
   /** Without agents, the clients run in this process. */
   agents?: Agents
   warn(text: string): void
-  observer?: Observer
+  observer?: BenchmarkObserver
   /** Ends the benchmark early, with a result. */
   signal: AbortSignal
 }
 
 /** The environment, after the user has learned what the benchmarks delete. */
-export type Host = Environment & {announcement: Announcement}
+export type Host = EngineEnvironment & {announcement: Announcement}
 
-export type Observer = {
+export type BenchmarkObserver = {
   /** All clients are connected. */
   gathered?(agents: AgentFacts[]): void
   /** A run begins; the warm-up is -1. */
@@ -75,7 +75,7 @@ type Task = {
 }
 
 /** A result, and the error if the benchmark counts as failed. */
-export type Outcome = {result: BenchmarkResult; failure?: CliError}
+export type BenchmarkOutcome = {result: BenchmarkResult; failure?: CliError}
 
 /** Returns the start time of a run. @param lead the maximum delay of a command to start */
 type ScheduleRun = (lead: number) => Promise<number>
@@ -89,11 +89,11 @@ export async function runBench(
   task: Task,
   host: Host,
   schedule: ScheduleRun = async (lead) => clock() + lead,
-): Promise<Outcome> {
+): Promise<BenchmarkOutcome> {
   const {plan} = task
   const {settings, connection, api, announcement, warn, version, command, receiving} = host
   await host.agents?.find()
-  const setup: Setup = (await kinds[plan.kind].setUp?.({plan, api, announcement, warn})) ?? {facts: {}}
+  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.({plan, api, announcement, warn})) ?? {facts: {}}
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
   try {
@@ -108,44 +108,44 @@ export async function runBench(
       started,
       command,
       plan: withWindow(plan, setup),
-      environment: environmentOf(version, bench.crews.length - agents.length),
+      environment: describeEnvironment(version, bench.crews.length - agents.length),
       server,
       receiver,
       timed: kinds[plan.kind].timed,
       stream: setup.stream,
       runs,
       rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
-      warnings: warningsOf(plan, runs, agents),
+      warnings: listWarnings(plan, runs, agents),
       incomplete: isIncomplete(plan, ending) || bench.hasLost || undefined,
       agents: host.agents && agents,
     }
-    return {result, failure: verdictOf(result, ending)}
+    return {result, failure: findFailure(result, ending)}
   } finally {
     await bench.close()
   }
 }
 
 /** Adds the duplicate window of a created stream, which the server chooses without --dedupwindow. */
-function withWindow(plan: BenchmarkPlan, {stream}: Setup): BenchmarkPlan {
+function withWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan {
   if (!plan.stream?.create || !stream) return plan
   return {...plan, stream: {...plan.stream, dedupWindow: Number(stream.duplicate_window)}}
 }
 
 class Bench {
   readonly id = nuid.next()
-  crews: Crew[] = []
+  crews: ClientGroup[] = []
   ending: EarlyEnd | undefined
   private readonly words: string[]
   private readonly host: Host
-  private readonly setup: Setup
+  private readonly setup: WorkloadSetup
   private readonly schedule: ScheduleRun
-  private readonly options: CrewOptions
+  private readonly options: GroupOptions
   /** The messages of each publisher that finished its run. */
   private published = new Map<number, number>()
 
-  constructor(task: Task, host: Host, setup: Setup, schedule: ScheduleRun) {
+  constructor(task: Task, host: Host, setup: WorkloadSetup, schedule: ScheduleRun) {
     const {plan, payload, words} = task
-    const members = rolesOf(plan).map((role, client) => ({client, role}))
+    const members = assignRoles(plan).map((role, client) => ({client, role}))
     this.words = words
     this.host = host
     this.setup = setup
@@ -175,7 +175,7 @@ class Bench {
   async start(): Promise<void> {
     const {options, words, host} = this
     const {warn, agents, observer} = host
-    const events: CrewEvents = {
+    const events: GroupEvents = {
       warn,
       failed: (_client, failed) => this.stop({failed}),
       published: (client, messages) => {
@@ -206,18 +206,18 @@ class Bench {
     const {plan} = options
     await this.setup.beforeRun?.()
     this.published = new Map()
-    await armAll(crews, options, number)
-    const isHere = crews.every((crew) => crew instanceof LocalCrew)
+    await prepareAll(crews, options, number)
+    const isHere = crews.every((crew) => crew instanceof LocalGroup)
     const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(crews.map((crew) => crew.lead ?? 0))
     const start = await this.schedule(lead)
     const started = new Date(Date.now() + start - clock()).toISOString()
-    const running = Promise.all(crews.map((crew) => crew.run({start, duration: durationOf(plan, number)})))
+    const running = Promise.all(crews.map((crew) => crew.run({start, duration: getRunDuration(plan, number)})))
     host.observer?.begins?.(number)
     const timeline = await this.watch(running, start)
     const reports = await running
     host.observer?.ends?.()
     const interrupted = this.ending?.interrupted ? true : undefined
-    return {started, ...runOf(plan, reports, this.agents), timeline, interrupted}
+    return {started, ...combineRun(plan, reports, this.agents), timeline, interrupted}
   }
 
   /** Samples the progress of a run, and stops it when it is interrupted or nothing happens any more. */
@@ -233,7 +233,7 @@ class Bench {
     if (signal.aborted) interrupt()
     signal.addEventListener('abort', interrupt, {once: true})
 
-    const measured = members.filter(({role}) => role === measuredIn(plan.kind).role)
+    const measured = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
     const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
     let activity = -1
     let activeAt = Math.max(start, clock())
@@ -271,7 +271,7 @@ class Bench {
     const lost = new Set(this.crews.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)))
     const publishers = members.filter((member) => member.role === 'publisher' && !lost.has(member))
     if (!publishers.every(({client}) => this.published.has(client))) return
-    for (const crew of this.crews) crew.conclude(this.published)
+    for (const crew of this.crews) crew.reportPublished(this.published)
   }
 
   private stop(ending: EarlyEnd): void {

@@ -183,7 +183,7 @@ export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>
   Object.fromEntries(Object.entries(flags).filter(([name]) => !REPORT_FLAGS.includes(name)))
 
 /** All flags of a kind. @param defaults values that differ from DEFAULTS; undefined for no default */
-export function flagsOf(own: Interfaces.FlagInput, defaults: typeof DEFAULTS = {}): Interfaces.FlagInput {
+export function createBenchFlags(own: Interfaces.FlagInput, defaults: typeof DEFAULTS = {}): Interfaces.FlagInput {
   const flags = {...run, ...own}
   const known = Object.entries({...DEFAULTS, ...defaults}).filter(([name, value]) => name in flags && value)
   return withFallbacks<Interfaces.FlagInput>(flags, Object.fromEntries(known))

@@ -3,7 +3,7 @@ import {UsageError} from '../errors.ts'
 import {type FlagShape, flagTable, flagWord, nearest, shownFlag} from '../flag-words.ts'
 import {quote} from '../secrets.ts'
 import {parseBytes} from '../units.ts'
-import type {Kind} from './kinds/index.ts'
+import type {BenchKindName} from './kinds/index.ts'
 import {STAMP_BYTES} from './plan.ts'
 
 // The Go client up to 0.1 ran benchmarks with `nats bench SUBJECT --pub 4 --sub 4 …`, which documentation and scripts
@@ -67,7 +67,7 @@ const STREAM = {...PUBLISHING, ...SUBJECTS, ...STORING, ...same('stream', 'purge
 const READING = {...MESSAGES, ...same('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
 const DURABLE = {...READING, consumer: 'consumer', pullbatch: 'batch', consumerbatch: 'batch', ack: ''}
 /** The old flags that each kind supports, with their new names; '' if the kind or another flag implies the old flag. */
-const SUPPORTED_FLAGS: {[kind in Kind]?: Record<string, string>} = {
+const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   pub: {...PUBLISHING, ...SUBJECTS},
   sub: {...MESSAGES, multisubject: 'multisubject'},
   pubsub: {...PUBLISHING, ...SUBJECTS},
@@ -84,17 +84,17 @@ const SUPPORTED_FLAGS: {[kind in Kind]?: Record<string, string>} = {
 }
 
 /** Kinds that read a stream, and kinds without a subject. */
-const READERS: Kind[] = ['js ordered', 'js consume', 'js fetch']
-const WITHOUT_SUBJECT: Kind[] = [...READERS, 'kv put', 'kv get']
+const READERS: BenchKindName[] = ['js ordered', 'js consume', 'js fetch']
+const WITHOUT_SUBJECT: BenchKindName[] = [...READERS, 'kv put', 'kv get']
 
 const OWN_STREAM = 'benchstream'
 
 type Given = Map<string, string | boolean>
 type Fields = [name: string, value: string | true][]
-type Job = {kind: Kind; subject?: string; fields: Fields}
+type Job = {kind: BenchKindName; subject?: string; fields: Fields}
 
 /** The equivalent command line, and notices about it. */
-export type Translation = {argv: string[]; notes: string[]}
+export type OldFormTranslation = {argv: string[]; notes: string[]}
 
 /**
  * Translates a command line of the old form.
@@ -103,7 +103,7 @@ export type Translation = {argv: string[]; notes: string[]}
  * @param words the command line after `bench`
  * @throws UsageError for flags that are no longer supported, with an alternative
  */
-export function translateOldForm(leading: string[], words: string[], globals: Record<string, FlagShape>): Translation {
+export function translateOldForm(leading: string[], words: string[], globals: Record<string, FlagShape>): OldFormTranslation {
   const {given, subject, passed} = readOldForm(words, globals)
   if (given.has('retries'))
     throw new UsageError('--retries is no longer supported', 'omit it: temporary failures are always retried')
@@ -140,7 +140,7 @@ function jobsOf(subject: string, given: Given): Job[] {
   const clients = (name: string) => (/^0*$/.test(String(given.get(name) ?? '')) ? undefined : String(given.get(name)))
   const [pub, sub] = [clients('pub'), clients('sub')]
   const is = (name: string) => given.get(name) === true
-  const job = (kind: Kind, number: string | undefined, about: Fields = []): Job[] => {
+  const job = (kind: BenchKindName, number: string | undefined, about: Fields = []): Job[] => {
     if (number === undefined) return []
     return [
       {kind, subject: WITHOUT_SUBJECT.includes(kind) ? undefined : subject, fields: [['clients', number], ...about]},

@@ -2,8 +2,8 @@ import {UsageError} from '../errors.ts'
 import {encodeHeaders, parseHeaders} from '../message/headers.ts'
 import {checkSubject} from '../message/subject.ts'
 import type {BenchOptions} from './flags.ts'
-import {type BenchmarkPlan, type Kind, kinds} from './kinds/index.ts'
-import {messagesOf} from './kinds/settings.ts'
+import {type BenchmarkPlan, type BenchKindName, kinds} from './kinds/index.ts'
+import {getMessageCount} from './kinds/settings.ts'
 
 const MESSAGES = 100_000
 const SIZE = 128
@@ -15,7 +15,7 @@ const IDLE_MS = 30_000
  * @param payloadSize the size of the file of --payload
  * @throws UsageError that names the flag
  */
-export function planOf(kind: Kind, options: BenchOptions, payloadSize?: number): BenchmarkPlan {
+export function createPlan(kind: BenchKindName, options: BenchOptions, payloadSize?: number): BenchmarkPlan {
   const {subscribers, hasWildcards: wildcards, minSize, receives, settings} = kinds[kind]
   const {subject, multisubject, sleep, throughput} = options
   if (subject !== undefined) {
@@ -38,7 +38,7 @@ export function planOf(kind: Kind, options: BenchOptions, payloadSize?: number):
     subject,
     clients: options.clients ?? 1,
     subscribers: subscribers && (options.subscribers ?? 1),
-    messages: messagesOf(options, MESSAGES),
+    messages: getMessageCount(options, MESSAGES),
     duration: options.duration || undefined,
     warmup: options.warmup || undefined,
     repeat: options.repeat ?? 1,
@@ -67,5 +67,5 @@ function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: Ben
 const NEW_STREAM_FLAGS = ['storage', 'replicas', 'maxbytes', 'dedupwindow', 'persistasync'] as const
 
 /** The given flags that have no effect without --create. */
-export const unusedFlags = (kind: Kind, options: BenchOptions): string[] =>
+export const unusedFlags = (kind: BenchKindName, options: BenchOptions): string[] =>
   'create' in kinds[kind].flags && !options.create ? NEW_STREAM_FLAGS.filter((flag) => options[flag] !== undefined) : []

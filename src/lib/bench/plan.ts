@@ -76,10 +76,10 @@ export type BucketPlan = {
   randomize?: number
 }
 
-export type Role = 'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
+export type ClientRole = 'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
 
 /** A client's number, from 0, over all threads and agents. */
-export type Member = {client: number; role: Role}
+export type GroupMember = {client: number; role: ClientRole}
 
 /** The messages of one client in a run: `count` of them, from number `first`. */
 export type Share = {

@@ -3,10 +3,10 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {flushWithin} from '../connection/flush.ts'
 import type {Settings} from '../connection/settings.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
-import {securityOf} from '../wire/internals.ts'
-import {urlOf} from '../wire/server.ts'
+import {getSecurity} from '../wire/internals.ts'
+import {formatUrl} from '../wire/server.ts'
 import type {BenchmarkPlan} from './kinds/index.ts'
-import type {Role} from './plan.ts'
+import type {ClientRole} from './plan.ts'
 import type {Totals} from './tally.ts'
 
 /** The result of a benchmark: the JSON that `--json` prints and all reports use (docs/output.md). */
@@ -22,9 +22,9 @@ export type BenchmarkResult = {
   name?: string
   plan: BenchmarkPlan
   environment: Environment
-  server: ServerFacts
+  server: BenchServerFacts
   /** The server for receiving, if it is another one. */
-  receiver?: ServerFacts
+  receiver?: BenchServerFacts
   /** Describes what is timed. */
   timed: string
   /** The configuration on the server. */
@@ -58,7 +58,7 @@ export type Environment = {
   threads: number
 }
 
-export type ServerFacts = {
+export type BenchServerFacts = {
   name: string
   id: string
   version: string
@@ -74,7 +74,7 @@ export type ServerFacts = {
 export type ClientResult = Totals & {
   /** From 1. */
   client: number
-  role: Role
+  role: ClientRole
   /** The host of its agent. */
   agent?: string
 }
@@ -122,7 +122,7 @@ export type AgentFacts = {
 const ROUND_TRIPS = 5
 
 /** The client machine. @param version of this program */
-export function environmentOf(version: string, threads: number): Environment {
+export function describeEnvironment(version: string, threads: number): Environment {
   const all = cpus()
   return {
     nats: version,
@@ -138,7 +138,7 @@ export function environmentOf(version: string, threads: number): Environment {
 }
 
 /** The measured server. */
-export async function serverFacts(connection: NatsConnection, {server, timeout}: Settings): Promise<ServerFacts> {
+export async function serverFacts(connection: NatsConnection, {server, timeout}: Settings): Promise<BenchServerFacts> {
   let rtt = Infinity
   for (let i = 0; i < ROUND_TRIPS; i++) {
     const started = performance.now()
@@ -155,9 +155,9 @@ export async function serverFacts(connection: NatsConnection, {server, timeout}:
     id: info.server_id,
     version: info.version,
     cluster: info.cluster,
-    url: urlOf(server.value[0]!),
+    url: formatUrl(server.value[0]!),
     jetstream: info.jetstream === true,
-    tls: securityOf(connection) !== undefined,
+    tls: getSecurity(connection) !== undefined,
     max_payload: info.max_payload,
     rtt,
   }

@@ -1,20 +1,20 @@
-import {type BenchmarkPlan, type Kind, kinds} from './kinds/index.ts'
-import type {Member, Role, Share} from './plan.ts'
+import {type BenchmarkPlan, type BenchKindName, kinds} from './kinds/index.ts'
+import type {GroupMember, ClientRole, Share} from './plan.ts'
 
 /** The role of each client, by its number. Clients that split the messages get at least one message each. */
-export function rolesOf(plan: BenchmarkPlan): Role[] {
+export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
   const {clients, subscribers} = kinds[plan.kind]
   const most = clients.share === 'split' ? Math.min(plan.clients, plan.messages ?? Infinity) : plan.clients
-  const others = subscribers ? Array<Role>(plan.subscribers!).fill(subscribers.role) : []
-  return [...Array<Role>(most).fill(clients.role), ...others]
+  const others = subscribers ? Array<ClientRole>(plan.subscribers!).fill(subscribers.role) : []
+  return [...Array<ClientRole>(most).fill(clients.role), ...others]
 }
 
 /** The clients whose messages are counted: the subscribers, if there are any. */
-export const measuredIn = (kind: Kind) => kinds[kind].subscribers ?? kinds[kind].clients
+export const getMeasuredClients = (kind: BenchKindName) => kinds[kind].subscribers ?? kinds[kind].clients
 
 /** The number of messages that the measured clients handle in a run, if it is known. */
-export function expectedIn({kind, messages, clients, subscribers = clients}: BenchmarkPlan): number | undefined {
-  return messages && messages * (measuredIn(kind).share === 'each' ? subscribers : 1)
+export function countExpectedMessages({kind, messages, clients, subscribers = clients}: BenchmarkPlan): number | undefined {
+  return messages && messages * (getMeasuredClients(kind).share === 'each' ? subscribers : 1)
 }
 
 export type RunOrder = {
@@ -29,28 +29,28 @@ export const within = (plan: BenchmarkPlan, available = Infinity): BenchmarkPlan
   plan.messages === undefined || plan.messages <= available ? plan : {...plan, messages: available}
 
 /** Describes a run for the clients. The warm-up (-1) ends after its duration, not after a number of messages. */
-export function orderOf(plan: BenchmarkPlan, number: number, roles: Role[]): RunOrder {
-  return {number, shares: sharesOf(number < 0 ? {...plan, messages: undefined} : plan, roles)}
+export function createRunOrder(plan: BenchmarkPlan, number: number, roles: ClientRole[]): RunOrder {
+  return {number, shares: assignShares(number < 0 ? {...plan, messages: undefined} : plan, roles)}
 }
 
-export const durationOf = ({warmup, duration}: BenchmarkPlan, number: number): number | undefined =>
+export const getRunDuration = ({warmup, duration}: BenchmarkPlan, number: number): number | undefined =>
   number < 0 ? warmup : duration
 
 /** The number of messages in the pool that `members` share: all clients, or those of one machine. */
-export function poolOf({messages}: BenchmarkPlan, number: number, members: Member[], all: number): number {
+export function countPoolMessages({messages}: BenchmarkPlan, number: number, members: GroupMember[], all: number): number {
   if (messages === undefined || number < 0) return Infinity
-  const part = ({client}: Member) => Math.floor(messages / all) + (client < messages % all ? 1 : 0)
+  const part = ({client}: GroupMember) => Math.floor(messages / all) + (client < messages % all ? 1 : 0)
   return members.reduce((sum, member) => sum + part(member), 0)
 }
 
 /** The share of each client, by number. When clients split the messages, their parts are consecutive. */
-export function sharesOf(plan: BenchmarkPlan, roles: Role[]): Share[] {
+export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] {
   const {rate, duration} = plan
   // Only send the messages that are due within the duration.
   const due = rate && duration ? Math.ceil((rate * duration) / 1000) : Infinity
   const total = Math.min(plan.messages ?? Infinity, due)
   const {clients, subscribers} = kinds[plan.kind]
-  const splits = (role: Role) => clients.share === 'split' && role === clients.role
+  const splits = (role: ClientRole) => clients.share === 'split' && role === clients.role
   const sharing = roles.filter(splits).length
   let first = 0
   let place = 0

@@ -1,7 +1,7 @@
 import {build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type Histogram} from 'hdr-histogram-js'
 import {type Described, describeError} from '../errors.ts'
 import {largest, smallest} from '../integers.ts'
-import type {Member} from './plan.ts'
+import type {GroupMember} from './plan.ts'
 
 /** Maximum number of different error messages; others are counted together. */
 const MAX_ERROR_KINDS = 20
@@ -53,7 +53,7 @@ export type LatencyStats = {
 }
 
 /** The work of one client in one run. Times are those of clock.ts. */
-export type ClientReport = Member &
+export type ClientReport = GroupMember &
   Omit<Totals, 'seconds' | 'rate' | 'byte_rate' | 'error_messages'> & {
     started: number
     ended: number
@@ -110,7 +110,7 @@ export class Tally {
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
-  report({client, role}: Member, latencyOf: string, reconnects: number): ClientReport {
+  report({client, role}: GroupMember, latencyOf: string, reconnects: number): ClientReport {
     const {messages, bytes, started, ended, errors, retries, lost, duplicates, redelivered} = this
     return {
       client,

@@ -1,7 +1,7 @@
 // The code of a worker thread of a benchmark: a crew that the main thread controls with messages (threads.ts).
 import {parentPort, workerData} from 'node:worker_threads'
 import {describeError} from '../errors.ts'
-import {type CrewMessage, type CrewOptions, LocalCrew, sendEvents} from './crew.ts'
+import {type CrewMessage, type GroupOptions, LocalGroup, sendEvents} from './crew.ts'
 import type {RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 
@@ -15,13 +15,13 @@ export type ThreadOrder =
 const send = (message: CrewMessage) => parentPort!.postMessage(message)
 
 async function work(): Promise<void> {
-  const crew = await LocalCrew.start(workerData as CrewOptions, sendEvents(send))
+  const crew = await LocalGroup.start(workerData as GroupOptions, sendEvents(send))
   parentPort!.on('message', async (message: ThreadOrder) => {
     if (message.say === 'arm') {
-      await crew.arm(message.order)
+      await crew.prepare(message.order)
       send({say: 'armed'})
     } else if (message.say === 'run') send({say: 'report', report: await crew.run(message.time)})
-    else if (message.say === 'conclude') crew.conclude(message.published)
+    else if (message.say === 'conclude') crew.reportPublished(message.published)
     else if (message.say === 'stop') crew.stop()
     else {
       await crew.close()

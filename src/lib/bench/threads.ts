@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
 import {sleep} from './clock.ts'
-import {type Crew, type CrewEvents, type CrewOptions, type CrewReport, LocalCrew, RemoteCrew, startAll} from './crew.ts'
+import {type ClientGroup, type GroupEvents, type GroupOptions, type GroupReport, LocalGroup, RemoteGroup, startAll} from './crew.ts'
 import type {BenchmarkSettings, RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 import type {ThreadOrder} from './thread.ts'
@@ -23,24 +23,24 @@ function isShort({subscribers, messages = Infinity, size, rate, sleep}: Benchmar
  * Starts clients on this machine: a single client, or several with little to do, in this thread; others in one thread
  * per processor.
  */
-export async function startHere(options: CrewOptions, events: CrewEvents): Promise<Crew[]> {
+export async function startHere(options: GroupOptions, events: GroupEvents): Promise<ClientGroup[]> {
   const {members, plan} = options
-  if (members.length === 1 || isShort(plan)) return [await LocalCrew.start(options, events)]
+  if (members.length === 1 || isShort(plan)) return [await LocalGroup.start(options, events)]
   const threads = Math.min(members.length, Math.max(2, availableParallelism()))
   const parts = Array.from({length: threads}, (_, i) => members.filter((_, at) => at % threads === i))
-  return startAll(parts.map((part) => ThreadCrew.start({...options, members: part}, events)))
+  return startAll(parts.map((part) => ThreadGroup.start({...options, members: part}, events)))
 }
 
 /** The code of the threads is next to the chunk of this file. The executable contains it at its original path. */
-function startThread(workerData: CrewOptions): Worker {
+function startThread(workerData: GroupOptions): Worker {
   if (EXECUTABLE === 'bun') return new Worker('./lib/bench/thread.ts', {workerData})
   return new Worker(join(__dirname, '..', 'thread.cjs'), {workerData})
 }
 
-class ThreadCrew extends RemoteCrew<ThreadOrder> implements Crew {
+class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   private readonly worker: Worker
 
-  private constructor(options: CrewOptions, events: CrewEvents) {
+  private constructor(options: GroupOptions, events: GroupEvents) {
     super(options.members, events)
     this.worker = startThread(options)
     this.worker.on('message', (message) => this.handle(message))
@@ -48,8 +48,8 @@ class ThreadCrew extends RemoteCrew<ThreadOrder> implements Crew {
     this.worker.on('exit', () => this.fail(new Error('a benchmark thread ended unexpectedly')))
   }
 
-  static async start(options: CrewOptions, events: CrewEvents): Promise<ThreadCrew> {
-    const crew = new ThreadCrew(options, events)
+  static async start(options: GroupOptions, events: GroupEvents): Promise<ThreadGroup> {
+    const crew = new ThreadGroup(options, events)
     await crew.ask('ready')
     return crew
   }
@@ -58,16 +58,16 @@ class ThreadCrew extends RemoteCrew<ThreadOrder> implements Crew {
     this.worker.postMessage(order)
   }
 
-  async arm(order: RunOrder): Promise<void> {
+  async prepare(order: RunOrder): Promise<void> {
     await this.ask('armed', {say: 'arm', order})
   }
 
-  async run(time: RunTime): Promise<CrewReport> {
-    const {report} = await this.ask<{report: CrewReport}>('report', {say: 'run', time})
+  async run(time: RunTime): Promise<GroupReport> {
+    const {report} = await this.ask<{report: GroupReport}>('report', {say: 'run', time})
     return report
   }
 
-  conclude(published: Map<number, number>): void {
+  reportPublished(published: Map<number, number>): void {
     this.send({say: 'conclude', published})
   }
 

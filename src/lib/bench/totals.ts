@@ -1,16 +1,16 @@
 import {CliError, type Described, describeError, ExitCode} from '../errors.ts'
 import {largest, smallest} from '../integers.ts'
 import {counted, duration, number} from '../output/human.ts'
-import {type CrewReport, worstLoad} from './crew.ts'
+import {type GroupReport, worstLoad} from './crew.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
-import {expectedIn, measuredIn} from './shares.ts'
+import {countExpectedMessages, getMeasuredClients} from './shares.ts'
 import {type ClientReport, mergeLatencies, type Totals} from './tally.ts'
-import type {Setup} from './workload/workload.ts'
+import type {WorkloadSetup} from './workload/workload.ts'
 
 export const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
 
-export function totalsOf(reports: ClientReport[]): Totals {
+export function sumReports(reports: ClientReport[]): Totals {
   const working = reports.filter(({messages}) => messages > 0)
   const timed = working.length > 0 ? working : reports
   const milliseconds = largest(timed.map(({ended}) => ended)) - smallest(timed.map(({started}) => started))
@@ -40,18 +40,18 @@ export function totalsOf(reports: ClientReport[]): Totals {
 }
 
 /** Combines the reports of a run, without the clients of lost agents. */
-export function runOf({kind, rate}: BenchmarkPlan, reports: CrewReport[], agents: AgentFacts[]) {
+export function combineRun({kind, rate}: BenchmarkPlan, reports: GroupReport[], agents: AgentFacts[]) {
   const hosts = new Map(agents.flatMap(({clients, host}) => clients.map((client) => [client, host])))
   const clients = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
-  const measured = clients.filter(({role}) => role === measuredIn(kind).role)
+  const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
   const publishers = kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
   return {
-    ...totalsOf(measured),
+    ...sumReports(measured),
     wanted_rate: rate,
-    publishers: publishers && totalsOf(publishers),
+    publishers: publishers && sumReports(publishers),
     clients: clients.map((report): ClientResult => {
       const client = report.client + 1
-      return {client, role: report.role, agent: hosts.get(client), ...totalsOf([report])}
+      return {client, role: report.role, agent: hosts.get(client), ...sumReports([report])}
     }),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
@@ -77,7 +77,7 @@ export function spread(values: number[]): Spread {
 }
 
 /** Reasons to doubt a result. */
-export function warningsOf(plan: BenchmarkPlan, runs: Run[], agents: AgentFacts[] = []): string[] {
+export function listWarnings(plan: BenchmarkPlan, runs: Run[], agents: AgentFacts[] = []): string[] {
   const warnings: string[] = []
   const busy = largest(runs.map(({client_load: load}) => load.utilization))
   const percent = `${Math.round(100 * busy)} %`
@@ -109,7 +109,7 @@ export const isIncomplete = (plan: BenchmarkPlan, ending: EarlyEnd | undefined):
   ending !== undefined && !(ending.interrupted && kinds[plan.kind].isEndless && plan.messages === undefined)
 
 /** The error of a failed benchmark, with the result: messages failed or were lost, or it ended early. */
-export function verdictOf(result: BenchmarkResult, ending: EarlyEnd | undefined): CliError | undefined {
+export function findFailure(result: BenchmarkResult, ending: EarlyEnd | undefined): CliError | undefined {
   const failure = failureOf(result, ending)
   return failure && new CliError(failure.message, {...failure, result})
 }
@@ -125,7 +125,7 @@ function failureOf({runs, plan, agents = []}: BenchmarkResult, ending: EarlyEnd 
     return isPartial ? {...ending.failed, exitCode: ExitCode.Partial} : ending.failed
   }
   if (ending?.idle) {
-    const expected = expectedIn(plan)
+    const expected = countExpectedMessages(plan)
     const of = expected ? ` of ${number(expected)}` : ''
     return {
       message: `nothing happened for ${ending.idle} after ${number(done)}${of} messages`,
@@ -148,7 +148,7 @@ function failureOf({runs, plan, agents = []}: BenchmarkResult, ending: EarlyEnd 
 /** Returns an error if fewer messages were available than planned. */
 export function missingMessages(
   {messages = 1}: BenchmarkPlan,
-  {available = Infinity, where}: Pick<Setup, 'available' | 'where'>,
+  {available = Infinity, where}: Pick<WorkloadSetup, 'available' | 'where'>,
   runs: Run[],
 ): EarlyEnd | undefined {
   if (messages <= available || runs.every((run) => run.messages + run.errors < available)) return undefined

@@ -7,7 +7,7 @@ import {counted, number} from '../output/human.ts'
 import type {DecodeOptions} from './choose.ts'
 import type {Codec, Compression} from './codec.ts'
 import {renderHexDump} from './hex.ts'
-import {type CompressionName, type Decoding, detectCompression, type FormatName, kindOf, parseDecode} from './kind.ts'
+import {type CompressionName, type Decoding, detectCompression, type FormatName, readBodyKind, parseDecode} from './kind.ts'
 import {MAX_BYTES} from './limits.ts'
 import {loadCodecs, loadCompressions, loadSchemaless} from './load.ts'
 import {printJson} from './print-json.ts'
@@ -202,7 +202,7 @@ export class Decoder {
     const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
     if (kind?.isHex) return this.toHex(kind.compression ? this.decompress(body, kind.compression) : body)
 
-    const declared = kindOf(headers)
+    const declared = readBodyKind(headers)
     const codec = this.chooseCodec(message, declared?.format)
     if (data.length === 0 && !codec?.mayBeEmpty) return undefined
     const compression = kind?.compression ?? declared?.compression

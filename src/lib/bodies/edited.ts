@@ -2,7 +2,7 @@ import {CliError} from '../errors.ts'
 import {toJson} from '../json.ts'
 import type {Message} from '../message/headers.ts'
 import {Decoder} from './decoder.ts'
-import {kindOf} from './kind.ts'
+import {readBodyKind} from './kind.ts'
 import type {SchemaOptions} from './schemas.ts'
 
 /** Checks that `decoded` of a record is still the value of its body. */
@@ -54,7 +54,7 @@ function tryDecoding(decoder: Decoder, message: Message): unknown {
 
 /** Whether the true value of a body is among these. @param values in the order of DECODINGS */
 function isDecodable({headers}: Message, [auto, json, msgpack, cbor]: unknown[], hasSchema: boolean): boolean {
-  const format = kindOf(headers)?.format
+  const format = readBodyKind(headers)?.format
   if (format === 'protobuf' || format === 'avro') return hasSchema && auto !== undefined
   if (format || (hasSchema && auto !== undefined)) return auto !== undefined
   // Short bodies of any format are valid numbers in MessagePack and CBOR.

@@ -5,7 +5,7 @@ import type {BodyEncoder} from '../message/encoding.ts'
 import type {HeaderList} from '../message/headers.ts'
 import type {Codec, Compression} from './codec.ts'
 import {encodeJson} from './formats/json-input.ts'
-import {headersFor, type Kind, parseKind} from './kind.ts'
+import {createKindHeaders, type BodyKind, parseKind} from './kind.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
 import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
 
@@ -15,12 +15,12 @@ type FindCodec = (subject: string, headers: HeaderList | undefined) => Codec
 export class Encoder implements BodyEncoder {
   readonly headers
   readonly hasFormat: boolean
-  private readonly kind: Kind
+  private readonly kind: BodyKind
   private readonly codecFor: FindCodec
   private readonly compress: Compression['compress']
 
-  private constructor(kind: Kind, codecFor: FindCodec, compress: Compression['compress']) {
-    this.headers = headersFor(kind)
+  private constructor(kind: BodyKind, codecFor: FindCodec, compress: Compression['compress']) {
+    this.headers = createKindHeaders(kind)
     this.hasFormat = kind.format !== undefined
     this.kind = kind
     this.codecFor = codecFor

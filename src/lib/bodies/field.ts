@@ -3,7 +3,7 @@ import {suggest} from '../expression/suggest.ts'
 import {findEntryType, findFieldType, hasKind, listFields, mayBe, type ValueType} from '../expression/types.ts'
 import {isContainer, readField} from '../expression/values.ts'
 import {parseJson} from '../json.ts'
-import {ALL, followPath, parseJsonPath, type Step} from '../json-path.ts'
+import {ALL, followPath, parseJsonPath, type PathStep} from '../json-path.ts'
 import type {Message} from '../message/headers.ts'
 import {findPrintedField} from './printed-fields.ts'
 
@@ -36,7 +36,7 @@ function parseBody(data: Uint8Array): unknown {
   }
 }
 
-function findValues(inspected: unknown, printed: unknown, [step, ...rest]: Step[]): unknown[] {
+function findValues(inspected: unknown, printed: unknown, [step, ...rest]: PathStep[]): unknown[] {
   if (step === undefined) return [printed, inspected].filter((value) => value !== undefined).slice(0, 1)
   if (!isContainer(inspected)) return []
 
@@ -50,7 +50,7 @@ function listPrintedKeys(printed: unknown): (string | number)[] {
   return isContainer(printed) ? Object.keys(printed) : []
 }
 
-function checkPath(path: string, steps: Step[], body: ValueType): void {
+function checkPath(path: string, steps: PathStep[], body: ValueType): void {
   let type = body
   for (const step of steps) {
     const isEntry =

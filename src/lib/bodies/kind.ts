@@ -6,10 +6,10 @@ export type FormatName = 'json' | 'msgpack' | 'cbor' | 'protobuf' | 'avro'
 export type CompressionName = 'gzip' | 'zstd' | 's2'
 
 /** How a body is written: in a format, compressed, or both. */
-export type Kind = {format?: FormatName; compression?: CompressionName}
+export type BodyKind = {format?: FormatName; compression?: CompressionName}
 
 /** What --decode asks for. `isHex` shows the bytes instead of a value. */
-export type Decoding = Kind & {isHex?: boolean}
+export type Decoding = BodyKind & {isHex?: boolean}
 
 /** The media types of the formats. The first one is sent. */
 const FORMATS: {[name in FormatName]: [string, ...string[]]} = {
@@ -43,8 +43,8 @@ export function parseDecode(text: string, where = '--decode'): Decoding | undefi
 }
 
 /** Reads `msgpack`, `gzip` or `json,gzip`; the order does not matter. @throws UsageError that names the flag */
-export function parseKind(text: string, where: string, more = ''): Kind {
-  const kind: Kind = {}
+export function parseKind(text: string, where: string, more = ''): BodyKind {
+  const kind: BodyKind = {}
   for (const name of text.split(',').map((part) => part.trim())) {
     const format = formats.find((known) => known === name)
     const compression = compressions.find((known) => known === name)
@@ -67,7 +67,7 @@ export function parseKind(text: string, where: string, more = ''): Kind {
  * The kind of a body according to its headers. Parts that they do not name are absent. Undefined for an unknown
  * compression.
  */
-export function kindOf(headers: HeaderList = []): Kind | undefined {
+export function readBodyKind(headers: HeaderList = []): BodyKind | undefined {
   const headerOf = (wanted: string) => headers.find(([name]) => name.toLowerCase() === wanted)?.[1].toLowerCase()
   const coding = headerOf('content-encoding')?.trim() || 'identity'
   const compression = compressions.find((name) => COMPRESSIONS[name].includes(coding))
@@ -89,8 +89,8 @@ export function detectCompression(body: Buffer): CompressionName | undefined {
   return MAGIC_BYTES.find(([, magic]) => body[0] === magic[0] && body.subarray(0, magic.length).equals(magic))?.[0]
 }
 
-/** The headers from which `kindOf` reads this kind. */
-export function headersFor({format, compression}: Kind): HeaderList {
+/** The headers from which `readBodyKind` reads this kind. */
+export function createKindHeaders({format, compression}: BodyKind): HeaderList {
   const headers: HeaderList = []
   if (format) headers.push(['Content-Type', FORMATS[format][0]])
   if (compression) headers.push(['Content-Encoding', COMPRESSIONS[compression][0]])

@@ -1,4 +1,4 @@
-import {type Fields, isContainer, readField} from '../expression/values.ts'
+import {type ObjectFields, isContainer, readField} from '../expression/values.ts'
 
 /*
  * A body with a schema has two values: the printed one, and the inspected one (see Codec), which also has the fields
@@ -21,7 +21,7 @@ export function findPrintedField(inspected: unknown, printed: unknown, key: stri
 
   // The schema can choose any JSON name. The field has the same value under both.
   const other = Object.keys(printed).find((name) => readField(inspected, name) === value)
-  return other === undefined ? undefined : (printed as Fields)[other]
+  return other === undefined ? undefined : (printed as ObjectFields)[other]
 }
 
 /** Finds the printed object for each object of an inspected value. */

@@ -5,20 +5,20 @@ import {cut, pad, textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
 import {contextList} from './contexts.ts'
 import {TextView} from './text.ts'
-import {distanceOf, KEYS, type Page, type Prompt, pageWith, type Size, type View} from './view.ts'
+import {getScrollDistance, KEYS, type BrowsePage, type Prompt, createPage, type Size, type View} from './view.ts'
 
 /** The context or server whose data is shown. */
-export type Target = {
+export type BrowseTarget = {
   /** The pages for the keys `1` to `9`. */
-  sections: Page[]
+  sections: BrowsePage[]
   /** The context or server, shown on the right. */
   place: string
 }
 
 type Options = {
-  target: Target
+  target: BrowseTarget
   /** Connects to a context. */
-  connect: (context: string) => Promise<Target>
+  connect: (context: string) => Promise<BrowseTarget>
   styles: Styles
   /** Runs a command line, which the user completes if it is empty or ends with a space. */
   run: (line: string) => void
@@ -26,7 +26,7 @@ type Options = {
   refresh: () => void
 }
 
-type OpenPage = Page & {tab: string; view: View}
+type OpenPage = BrowsePage & {tab: string; view: View}
 
 /** Lines for the sections, the title and the keys. */
 const OTHER_LINES = 3
@@ -54,7 +54,7 @@ q            Quit`
 /** The state of `nats browse`: a stack of pages with the visible one at its end. */
 export class Browser {
   private readonly options: Options
-  private target: Target
+  private target: BrowseTarget
   private section = 0
   private pages: OpenPage[]
   private asked: {prompt: Prompt; text: string} | undefined
@@ -125,7 +125,7 @@ export class Browser {
     this.notice = ''
     const {view} = this.page
     // Without the data, the selection cannot move, and the next key would act on another item than the user meant.
-    if (!view.isReady && this.completed < this.requested && distanceOf(key, 1) !== undefined) {
+    if (!view.isReady && this.completed < this.requested && getScrollDistance(key, 1) !== undefined) {
       this.waiting.push(key)
       return true
     }
@@ -209,7 +209,7 @@ export class Browser {
     return this.request()
   }
 
-  private open(page: Page): true {
+  private open(page: BrowsePage): true {
     this.pages.push(opened(page))
     return this.request()
   }
@@ -306,17 +306,17 @@ export class Browser {
   }
 }
 
-const opened = (page: Page, tab = Object.keys(page.tabs)[0]!): OpenPage => ({...page, tab, view: page.tabs[tab]!()})
+const opened = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage => ({...page, tab, view: page.tabs[tab]!()})
 
 /** All keys, with what they do for the selected item. */
-function helpPage({prompts, keys, actions}: View): Page {
+function helpPage({prompts, keys, actions}: View): BrowsePage {
   const own = [
     ...prompts.map(({key, label}) => `${key.padEnd(12)} ${capital(KEYS[key])}: ${label}`),
     ...actions.map(({key, line}) => `${key.padEnd(12)} ${capital(KEYS[key])}: nats ${line}`),
   ]
   const here = [...own, ...keys]
   const text = here.length > 0 ? `${HELP}\n\nHere:\n${here.join('\n')}` : HELP
-  return pageWith('Keys', () => new TextView(async () => text))
+  return createPage('Keys', () => new TextView(async () => text))
 }
 
 const capital = (word: string): string => `${word[0]!.toUpperCase()}${word.slice(1)}`

@@ -3,7 +3,7 @@ import type {Decoder} from '../bodies/decoder.ts'
 import type {Integer} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
-import {type BucketKind, bucketOf, KV, OBJECT, streamOf} from '../jetstream/bucket/kind.ts'
+import {type BucketKind, toBucketName, KV, OBJECT, toStreamName} from '../jetstream/bucket/kind.ts'
 import {limit} from '../jetstream/config/metadata.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
@@ -16,10 +16,10 @@ import {renderObject} from '../object/render.ts'
 import {join, type Text} from '../output/gate.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '../output/human.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {byProblem, completeList, ListView, type Source} from './list.ts'
-import {leaderOf, problemOf, streamSource} from './streams.ts'
+import {byProblem, completeList, ListView, type ListSource} from './list.ts'
+import {getLeader, findWorstProblem, streamSource} from './streams.ts'
 import {readable, TextView} from './text.ts'
-import {type Action, lineFor, type Page, pageWith, problemCell} from './view.ts'
+import {type KeyAction, formatCommandLine, type BrowsePage, createPage, problemCell} from './view.ts'
 
 /** Maximum number of keys that are read. A filter with wildcards can select others. */
 const MAX_KEYS = 10_000
@@ -33,11 +33,11 @@ const kvCells = ({config, state}: StreamInfo) => [
 const objectCells = ({config, state}: StreamInfo) => [bytes(state.bytes), limit(config.max_age, span)]
 
 /** @param open shows the content of a bucket */
-function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) => Page): Source {
+function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) => BrowsePage): ListSource {
   const isKv = kind === KV
   const titles = isKv ? ['Values', 'Size', 'History', 'TTL'] : ['Size', 'TTL']
   const head = ['Bucket', ...titles, 'Last Update', 'Leader', 'Problem']
-  const labelOf = (stream: string) => bucketOf(kind, stream) ?? stream
+  const labelOf = (stream: string) => toBucketName(kind, stream) ?? stream
   return streamSource(api, {
     head,
     layout: {main: head.length - 1, shorten: [0], drop: [head.length - 2, ...(isKv ? [3, 4] : [2])]},
@@ -46,20 +46,20 @@ function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) 
       : 'There are no object stores yet. They keep files of any size. Press a to create one.',
     actions: [{key: 'a', line: `${kind.topic} add `}],
     orders: {
-      problem: (stream) => byProblem(problemOf(stream)),
+      problem: (stream) => byProblem(findWorstProblem(stream)),
       name: undefined,
       size: ({info}) => info?.state.bytes ?? 0,
       ...(isKv ? {values: ({info}) => info?.state.messages ?? 0} : {}),
     },
-    isShown: (stream) => bucketOf(kind, stream) !== undefined,
+    isShown: (stream) => toBucketName(kind, stream) !== undefined,
     label: labelOf,
     item: (stream) => {
       const bucket = labelOf(stream.name)
-      const problem = problemOf(stream)
+      const problem = findWorstProblem(stream)
       const {info} = stream
       const figures = info ? (isKv ? kvCells : objectCells)(info) : titles.map(() => '')
       const last = info ? age(info.state.last_ts, serverClock(info)) : ''
-      const leader = leaderOf(info?.cluster)
+      const leader = getLeader(info?.cluster)
       return {
         cells: [bucket, ...figures, last, leader, problemCell(problem)],
         problem,
@@ -70,16 +70,16 @@ function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) 
   })
 }
 
-const bucketActions = ({topic}: BucketKind, bucket: string): Action[] => [
-  {key: 'e', line: `${lineFor(`${topic} edit`, bucket)} `},
-  {key: 'd', line: lineFor(`${topic} del`, bucket)},
+const bucketActions = ({topic}: BucketKind, bucket: string): KeyAction[] => [
+  {key: 'e', line: `${formatCommandLine(`${topic} edit`, bucket)} `},
+  {key: 'd', line: formatCommandLine(`${topic} del`, bucket)},
 ]
 
-export const kvBuckets = (api: JetStreamApi, decoder: Decoder): Page =>
-  pageWith('Buckets', () => new ListView(bucketList(api, KV, (bucket) => keyPage(api, decoder, bucket))))
+export const kvBuckets = (api: JetStreamApi, decoder: Decoder): BrowsePage =>
+  createPage('Buckets', () => new ListView(bucketList(api, KV, (bucket) => keyPage(api, decoder, bucket))))
 
-export const objectBuckets = (api: JetStreamApi): Page =>
-  pageWith('Objects', () => new ListView(bucketList(api, OBJECT, (bucket) => objectPage(api, bucket))))
+export const objectBuckets = (api: JetStreamApi): BrowsePage =>
+  createPage('Objects', () => new ListView(bucketList(api, OBJECT, (bucket) => objectPage(api, bucket))))
 
 type Key = {key: string; revision: Integer; created: number; size: number; value?: string | undefined}
 
@@ -93,7 +93,7 @@ function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promis
   let known = new Map<Integer, Promise<string | undefined>>()
   const read = async ({revision, size}: Key) => {
     if (size > MAX_VALUE) return undefined
-    const stored = await getMessage(api, streamOf(KV, bucket), {seq: revision})
+    const stored = await getMessage(api, toStreamName(KV, bucket), {seq: revision})
     return stored && preview(toMessage(stored).data)
   }
   return async (keys) => {
@@ -119,7 +119,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
   return keys
 }
 
-function keyPage(api: JetStreamApi, decoder: Decoder, name: string): Page {
+function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {
   const source = completeList<Key>({
     head: ['Key', 'Value', 'Size', 'Revision', 'Created'],
     layout: {main: 1, shorten: [0], drop: [3, 4, 2]},
@@ -128,20 +128,20 @@ function keyPage(api: JetStreamApi, decoder: Decoder, name: string): Page {
     name: ({key}) => key,
     read: async (filter) => readKeys(await Bucket.open(api, name), filter),
     complete: valueReader(api, name),
-    actions: [{key: 'a', line: `${lineFor('kv put', name)} `}],
+    actions: [{key: 'a', line: `${formatCommandLine('kv put', name)} `}],
     item: ({key, value = '', revision, created, size}) => {
-      const actions: Action[] = [
-        {key: 'e', line: lineFor('kv edit-value', name, key)},
-        {key: 'd', line: lineFor('kv del', name, key)},
+      const actions: KeyAction[] = [
+        {key: 'e', line: formatCommandLine('kv edit-value', name, key)},
+        {key: 'd', line: formatCommandLine('kv del', name, key)},
       ]
       return {
         cells: [key, value, bytes(size), String(revision), dateTime(new Date(created))],
         actions,
-        open: () => pageWith(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
+        open: () => createPage(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
       }
     },
   })
-  return pageWith(name, () => new ListView(source))
+  return createPage(name, () => new ListView(source))
 }
 
 /** The current value and the history of a key. */
@@ -160,7 +160,7 @@ async function describeKey(api: JetStreamApi, decoder: Decoder, name: string, ke
   return join([value, renderHistory(name, key, rows)], '\n\n')
 }
 
-function objectPage(api: JetStreamApi, bucket: string): Page {
+function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
   const source = completeList<StoredMeta>({
     head: ['Name', 'Size', 'Stored', 'Description'],
     layout: {main: 3, shorten: [0], drop: [3, 2]},
@@ -168,19 +168,19 @@ function objectPage(api: JetStreamApi, bucket: string): Page {
     orders: {name: undefined, size: ({meta}) => meta.size, 'last change': ({revision}) => revision},
     name: ({meta}) => meta.name,
     read: async () => (await readContents(api, bucket, () => {})).live,
-    actions: [{key: 'a', line: `${lineFor('object put', bucket)} `}],
+    actions: [{key: 'a', line: `${formatCommandLine('object put', bucket)} `}],
     item: (stored) => {
       const {meta, time} = stored
-      const actions: Action[] = [
-        {key: 'w', line: `${lineFor('object get', bucket, meta.name)} `},
-        {key: 'd', line: lineFor('object del', bucket, meta.name)},
+      const actions: KeyAction[] = [
+        {key: 'w', line: `${formatCommandLine('object get', bucket, meta.name)} `},
+        {key: 'd', line: formatCommandLine('object del', bucket, meta.name)},
       ]
       return {
         cells: [meta.name, bytes(meta.size), dateTime(new Date(time)), meta.description ?? ''],
         actions,
-        open: () => pageWith(meta.name, () => new TextView(async () => renderObject(stored), actions)),
+        open: () => createPage(meta.name, () => new TextView(async () => renderObject(stored), actions)),
       }
     },
   })
-  return pageWith(bucket, () => new ListView(source))
+  return createPage(bucket, () => new ListView(source))
 }

@@ -2,12 +2,12 @@ import {READ_ONLY} from '../connection/context/context.ts'
 import {contextNames, findContext, listContexts} from '../connection/context/store.ts'
 import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
 import {maskUrls} from '../secrets.ts'
-import {addressOf} from '../wire/server.ts'
+import {formatAddress} from '../wire/server.ts'
 import {completeList, ListView} from './list.ts'
-import {type Page, pageWith} from './view.ts'
+import {type BrowsePage, createPage} from './view.ts'
 
 /** All saved contexts, with a star for the one in use. @param use switches to another */
-export function contextList(place: string, use: (name: string) => void): Page {
+export function contextList(place: string, use: (name: string) => void): BrowsePage {
   const inUse = place.replace(READ_ONLY, '')
   const source = completeList<{name: string; servers: string; description: string; isReadOnly: boolean}>({
     head: ['Context', 'Servers', 'Description'],
@@ -27,14 +27,14 @@ export function contextList(place: string, use: (name: string) => void): Page {
       },
     }),
   })
-  return pageWith('Contexts', () => new ListView(source))
+  return createPage('Contexts', () => new ListView(source))
 }
 
 /**
  * The context with a user of the system account for the same servers: NAME-sys, as `server run --context NAME` and
  * `auth init NAME` save it. Undefined if there is none, or another server was given than that of the context.
  */
-export function systemContextOf({context, server}: Settings): string | undefined {
+export function findSystemContext({context, server}: Settings): string | undefined {
   const name = `${context}-sys`
   const isOfContext = ['context', 'default'].includes(server.source.from)
   if (context === undefined || !isOfContext || !contextNames().includes(name)) return undefined
@@ -42,7 +42,7 @@ export function systemContextOf({context, server}: Settings): string | undefined
   return addressesOf(system) === addressesOf({server}) ? name : undefined
 }
 
-const addressesOf = ({server}: Pick<Settings, 'server'>): string => server.value.map(addressOf).sort().join(' ')
+const addressesOf = ({server}: Pick<Settings, 'server'>): string => server.value.map(formatAddress).sort().join(' ')
 
 /** Removes the variables that would take precedence over the settings of a context. */
 export function forgetVariables(): void {

@@ -2,19 +2,19 @@ import type {Decoder} from '../bodies/decoder.ts'
 import {shellWord} from '../connection/context/context.ts'
 import {type Letter, readLetters} from '../dead-letters/letters.ts'
 import {readMessages} from '../dead-letters/messages.ts'
-import {type LetterSummary, summaryOf} from '../dead-letters/record.ts'
-import {reasonOf} from '../dead-letters/render.ts'
+import {type LetterSummary, toLetterSummary} from '../dead-letters/record.ts'
+import {formatReason} from '../dead-letters/render.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {readStore} from '../jetstream/dead-letter-streams.ts'
 import {localTime, number} from '../output/human.ts'
-import {completeList, type Source} from './list.ts'
+import {completeList, type ListSource} from './list.ts'
 import {MessageView} from './messages.ts'
-import {type Action, pageWith} from './view.ts'
+import {type KeyAction, createPage} from './view.ts'
 
 const warn = () => {}
 
 /** The dead letters in a stream. To show subjects, the messages of visible dead letters are read. */
-export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): Source =>
+export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): ListSource =>
   completeList<Letter & Partial<LetterSummary>>({
     head: ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Deliveries', 'Reason'],
     layout: {main: 4, shorten: [6, 3, 2], drop: [5]},
@@ -24,13 +24,13 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
     read: async () => readLetters(api, [await readStore(api, store)], warn),
     async complete(letters) {
       const found = new Map<Letter, LetterSummary>()
-      for await (const one of readMessages(api, letters, warn)) found.set(one.letter, summaryOf(one))
+      for await (const one of readMessages(api, letters, warn)) found.set(one.letter, toLetterSummary(one))
       return letters.map((letter) => found.get(letter)!)
     },
     item: (letter) => {
       const {id, given_up, stream, consumer, sequence, deliveries, subject, problem = ''} = letter
       const from = `--store=${shellWord(store)}`
-      const actions: Action[] = [
+      const actions: KeyAction[] = [
         {key: 'y', line: `dead-letters replay ${id} ${from}`},
         {key: 'd', line: `dead-letters drop ${id} ${from}`},
       ]
@@ -42,11 +42,11 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
           consumer,
           subject ?? problem,
           number(deliveries),
-          reasonOf(letter),
+          formatReason(letter),
         ],
         actions,
         open: () =>
-          pageWith(`${stream} ${sequence}`, () => new MessageView(api, decoder, stream, {next: async () => sequence})),
+          createPage(`${stream} ${sequence}`, () => new MessageView(api, decoder, stream, {next: async () => sequence})),
       }
     },
   })

@@ -5,38 +5,38 @@ import type {Styles, Text} from '../output/gate.ts'
 import {number} from '../output/human.ts'
 import {type ListLayout, renderList} from '../output/list.ts'
 import type {Cell} from '../output/table.ts'
-import {type Action, distanceOf, type Page, type Problem, type Prompt, type Size, type View} from './view.ts'
+import {type KeyAction, getScrollDistance, type BrowsePage, type RowProblem, type Prompt, type Size, type View} from './view.ts'
 
 export type Item = {
   /** Identifies the item when the list changes. */
   name: string
   cells: Cell[]
-  problem?: Problem | undefined
+  problem?: RowProblem | undefined
   /** Returns the page of the item, or does something else. */
-  open?: () => Page | undefined
-  actions?: Action[]
+  open?: () => BrowsePage | undefined
+  actions?: KeyAction[]
 }
 
 /** The part of a list to read. `order` is undefined until the user selects one. */
 export type Query = {first: number; count: number; filter: string; order: string | undefined}
 /** `total` is the length of the whole list, `order` the one in use. */
-export type Found = {items: Item[]; total: number; order: string}
+export type ListResult = {items: Item[]; total: number; order: string}
 
-export type Source = {
+export type ListSource = {
   head: string[]
   layout?: ListLayout
   /** What to do if the list is empty. */
   empty?: string
   orders: string[]
-  read: (query: Query) => Promise<Found>
+  read: (query: Query) => Promise<ListResult>
   /** Actions that need no item. */
-  actions?: Action[]
+  actions?: KeyAction[]
 }
 
 /** A list of any length. It reads only the visible part. */
 export class ListView implements View {
-  private readonly source: Source
-  private found: Found & {first: number} = {items: [], total: 0, order: '', first: 0}
+  private readonly source: ListSource
+  private found: ListResult & {first: number} = {items: [], total: 0, order: '', first: 0}
   private latest: Query | undefined
   /** Whether the items belong to an earlier filter or order. */
   private isOld = true
@@ -46,7 +46,7 @@ export class ListView implements View {
   private filter = ''
   private order: string | undefined
 
-  constructor(source: Source) {
+  constructor(source: ListSource) {
     this.source = source
   }
 
@@ -78,7 +78,7 @@ export class ListView implements View {
     },
   ]
 
-  get actions(): Action[] {
+  get actions(): KeyAction[] {
     return [...(this.source.actions ?? []), ...(this.item?.actions ?? [])]
   }
 
@@ -86,11 +86,11 @@ export class ListView implements View {
     return this.source.orders.length > 1 ? [`s: sort by ${this.source.orders.join(', ')}`] : []
   }
 
-  get problem(): Problem | undefined {
+  get problem(): RowProblem | undefined {
     return this.item?.problem
   }
 
-  open(): Page | undefined {
+  open(): BrowsePage | undefined {
     return this.item?.open?.()
   }
 
@@ -123,7 +123,7 @@ export class ListView implements View {
   }
 
   press(key: string, size: Size): boolean | undefined {
-    const distance = distanceOf(key, linesOf(size))
+    const distance = getScrollDistance(key, linesOf(size))
     if (distance !== undefined) return this.move(distance, size)
     const {orders} = this.source
     if (key === 's') {
@@ -161,10 +161,10 @@ const linesOf = ({height}: Size) => Math.max(1, height - 1)
  * For each order, a function that returns the value to sort by, largest first. Of two values, the second one decides if
  * the first ones are equal. The order `name` has no function.
  */
-export type Orders<T> = {[order: string]: ((value: T) => Integer | [Integer, Integer]) | undefined}
+export type SortOrders<T> = {[order: string]: ((value: T) => Integer | [Integer, Integer]) | undefined}
 
 /** Sorts by value, largest first, and equal values by name. */
-export function sortBy<T>(values: T[], value: Orders<T>[string], nameOf: (value: T) => string): T[] {
+export function sortBy<T>(values: T[], value: SortOrders<T>[string], nameOf: (value: T) => string): T[] {
   const ranked = values.map((item) => ({item, name: nameOf(item), rank: [value?.(item) ?? 0].flat()}))
   const compare = ({rank: a}: (typeof ranked)[number], {rank: b}: (typeof ranked)[number]) =>
     compareIntegers(b[0]!, a[0]!) || compareIntegers(b[1] ?? 0, a[1] ?? 0)
@@ -172,16 +172,16 @@ export function sortBy<T>(values: T[], value: Orders<T>[string], nameOf: (value:
 }
 
 /** The order that shows problems first, critical ones before warnings. @param size decides between equal ones */
-export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Integer, Integer] =>
+export const byProblem = (problem: RowProblem | undefined, size: Integer = 0): [Integer, Integer] =>
   problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0]
 
 /** Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring case. */
 export const matches = (name: string, filter: string): boolean =>
   isPattern(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
 
-type Complete<T> = Pick<Source, 'head' | 'layout' | 'empty' | 'actions'> & {
+type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The first one is the default. */
-  orders: Orders<T>
+  orders: SortOrders<T>
   name: (value: T) => string
   read: (filter: string) => Promise<T[]>
   item: (value: T) => Omit<Item, 'name'>
@@ -190,7 +190,7 @@ type Complete<T> = Pick<Source, 'head' | 'layout' | 'empty' | 'actions'> & {
 }
 
 /** A list that is read completely each time. */
-export const completeList = <T>({orders, name, read, item, complete, ...source}: Complete<T>): Source => ({
+export const completeList = <T>({orders, name, read, item, complete, ...source}: Complete<T>): ListSource => ({
   ...source,
   orders: Object.keys(orders),
   async read({first, count, filter, order = Object.keys(orders)[0]!}) {

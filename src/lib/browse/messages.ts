@@ -6,7 +6,7 @@ import {getMessage, toMessage} from '../jetstream/read/get.ts'
 import {startOfLast} from '../jetstream/read/last.ts'
 import {type Position, parsePosition} from '../jetstream/read/position.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import {type StreamState, streamState} from '../jetstream/read/start.ts'
+import {type SequenceRange, streamState} from '../jetstream/read/start.ts'
 import {toJson} from '../json.ts'
 import {checkSubject} from '../message/subject.ts'
 import type {Styles, Text} from '../output/gate.ts'
@@ -16,7 +16,7 @@ import {compileMatcher} from '../stream/grep.ts'
 import {renderItem, toStored} from '../stream/messages.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {readable, TextView} from './text.ts'
-import {type Action, distanceOf, lineFor, type Page, type Prompt, pageWith, type Size, type View} from './view.ts'
+import {type KeyAction, getScrollDistance, formatCommandLine, type BrowsePage, type Prompt, createPage, type Size, type View} from './view.ts'
 
 /** Characters of a body in the list. */
 const PREVIEW = 200
@@ -114,17 +114,17 @@ export class MessageView implements View {
     },
   ]
 
-  get actions(): Action[] {
+  get actions(): KeyAction[] {
     const [subject = ''] = this.subjects
     const isExact = subject !== '' && !/[*>]/.test(subject)
-    const add: Action = {key: 'a', line: `${isExact ? lineFor('publish', subject) : 'publish'} `}
+    const add: KeyAction = {key: 'a', line: `${isExact ? formatCommandLine('publish', subject) : 'publish'} `}
     if (!this.row) return [add]
-    return [{key: 'd', line: lineFor('stream rmm', this.stream, String(this.row.sequence))}, add]
+    return [{key: 'd', line: formatCommandLine('stream rmm', this.stream, String(this.row.sequence))}, add]
   }
 
-  open(): Page | undefined {
+  open(): BrowsePage | undefined {
     const {row} = this
-    return row && pageWith(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
+    return row && createPage(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
   }
 
   private async read(sequence: Integer): Promise<string> {
@@ -167,7 +167,7 @@ export class MessageView implements View {
     this.isOld = false
   }
 
-  private async startOf(place: Exclude<Place, 'next'>, count: number, state: StreamState): Promise<Position> {
+  private async startOf(place: Exclude<Place, 'next'>, count: number, state: SequenceRange): Promise<Position> {
     if (place !== 'newest' && 'from' in place) return place.from
     const {firstSequence, lastSequence} = state
     const end = place === 'newest' ? lastSequence : minus(place.before, 1)
@@ -190,7 +190,7 @@ export class MessageView implements View {
   }
 
   press(key: string, {height}: Size): boolean | undefined {
-    const distance = distanceOf(key, height - 1)
+    const distance = getScrollDistance(key, height - 1)
     if (distance === undefined) return undefined
     if (!this.rows || this.isOld) return false
     const [first, last] = [this.rows[0], this.rows.at(-1)]

@@ -2,7 +2,7 @@ import type {Decoder} from '../bodies/decoder.ts'
 import {forEachConcurrently} from '../concurrent.ts'
 import {renderConsumerInfo} from '../consumer/info.ts'
 import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
-import {setupOf} from '../diagnosis/lint/setup.ts'
+import {createLintSetup} from '../diagnosis/lint/setup.ts'
 import {CliError, describeError} from '../errors.ts'
 import {greatest, growth, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
@@ -18,10 +18,10 @@ import {number, bytes as size} from '../output/human.ts'
 import {sparkline} from '../output/progress.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {letterList} from './dead-letters.ts'
-import {byProblem, completeList, type Item, ListView, matches, type Orders, type Source, sortBy} from './list.ts'
+import {byProblem, completeList, type Item, ListView, matches, type SortOrders, type ListSource, sortBy} from './list.ts'
 import {MessageView} from './messages.ts'
 import {TextView} from './text.ts'
-import {type Action, lineFor, type Page, type Problem, pageWith, problemCell} from './view.ts'
+import {type KeyAction, formatCommandLine, type BrowsePage, type RowProblem, createPage, problemCell} from './view.ts'
 
 /** How long (ms) information about a stream is reused, so that scrolling only reads the streams that become visible. */
 const RECENT_MS = 1000
@@ -47,9 +47,9 @@ type Known = {
   problem?: string
 }
 
-type Streams = Pick<Source, 'head' | 'layout' | 'empty' | 'actions'> & {
+type Streams = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The first one is the default for short lists, `name` for long ones. */
-  orders: Orders<Known>
+  orders: SortOrders<Known>
   isShown: (stream: string) => boolean
   /** The name to show. */
   label?: (stream: string) => string
@@ -60,7 +60,7 @@ type Streams = Pick<Source, 'head' | 'layout' | 'empty' | 'actions'> & {
  * A list of streams, or of the buckets in them. It only reads what is visible, except to order the streams by anything
  * but their name.
  */
-export function streamSource(api: JetStreamApi, options: Streams): Source {
+export function streamSource(api: JetStreamApi, options: Streams): ListSource {
   const {orders, isShown, label = String, item, ...source} = options
   const [stored, delivered] = [rates(), rates()]
   const read = cacheBriefly(async (name: string) => {
@@ -152,21 +152,21 @@ function rates(): (name: string, count: Integer) => number | undefined {
 }
 
 /** Empty without a cluster. */
-export const leaderOf = (cluster: ClusterInfo | null | undefined): string =>
+export const getLeader = (cluster: ClusterInfo | null | undefined): string =>
   cluster?.name ? (cluster.leader ?? 'none') : ''
 
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
-export function problemOf({info, consumers, problem}: Known): Problem | undefined {
+export function findWorstProblem({info, consumers, problem}: Known): RowProblem | undefined {
   if (!info) return {severity: 'critical', text: problem ?? ''}
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', text: `${silent.name} cannot be reached`}
-  const [worst] = worstFirst(findProblems(setupOf(info, consumers), URGENT))
+  const [worst] = worstFirst(findProblems(createLintSetup(info, consumers), URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
   return {severity, text: consumer ? `${consumer} ${evidence}` : evidence}
 }
 
-export function streamList(api: JetStreamApi, decoder: Decoder): Page {
+export function streamList(api: JetStreamApi, decoder: Decoder): BrowsePage {
   const source = streamSource(api, {
     head: ['Name', 'Subjects', 'Messages', 'Size', 'In/s', 'Out/s', 'Consumers', 'Lag', 'Leader', 'Problem'],
     layout: {main: 9, shorten: [1, 0], drop: [8, 3, 6, 1, 4, 5], right: [4, 5]},
@@ -175,7 +175,7 @@ export function streamList(api: JetStreamApi, decoder: Decoder): Page {
 Press a to create one, 2 for key-value buckets, : for any other command, or ? for all keys.`,
     actions: [{key: 'a', line: 'stream add '}],
     orders: {
-      problem: (stream) => byProblem(problemOf(stream), largestLag(stream)),
+      problem: (stream) => byProblem(findWorstProblem(stream), largestLag(stream)),
       name: undefined,
       lag: largestLag,
       messages: ({info}) => info?.state.messages ?? 0,
@@ -184,7 +184,7 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
     isShown: (name) => !isSystemStream(name),
     item: (stream) => {
       const {name, info, consumers, rates} = stream
-      const problem = problemOf(stream)
+      const problem = findWorstProblem(stream)
       const hasLetters = info && hasOnlyDeadLetters(info.config)
       const open = () => streamPage(api, decoder, name, hasLetters ? letterTab(api, decoder, name) : {})
       if (!info) return {cells: [name, '', '', '', '', '', '', '', '', problemCell(problem)], problem, open}
@@ -198,33 +198,33 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
         consumers.length > 0 ? perSecond(rates?.delivered) : '',
         number(state.consumer_count),
         consumers.length > 0 ? number(largestLag(stream)) : '',
-        leaderOf(cluster),
+        getLeader(cluster),
         problemCell(problem),
       ]
       return {cells, problem, open, actions: streamActions(info)}
     },
   })
-  return pageWith('Streams', () => new ListView(source))
+  return createPage('Streams', () => new ListView(source))
 }
 
-function streamActions({config: {name}, cluster}: StreamInfo): Action[] {
+function streamActions({config: {name}, cluster}: StreamInfo): KeyAction[] {
   return [
-    {key: 'e', line: lineFor('stream edit --interactive', name)},
-    {key: 'd', line: lineFor('stream rm', name)},
-    {key: 'x', line: lineFor('stream purge', name)},
+    {key: 'e', line: formatCommandLine('stream edit --interactive', name)},
+    {key: 'd', line: formatCommandLine('stream rm', name)},
+    {key: 'x', line: formatCommandLine('stream purge', name)},
     ...newLeader('stream', cluster, name),
   ]
 }
 
 /** The command does not ask for confirmation, so the user confirms the command line. */
-const newLeader = (topic: string, cluster: ClusterInfo | null | undefined, ...names: string[]): Action[] =>
-  cluster?.name ? [{key: 'l', line: `${lineFor(`${topic} cluster step-down`, ...names)} `}] : []
+const newLeader = (topic: string, cluster: ClusterInfo | null | undefined, ...names: string[]): KeyAction[] =>
+  cluster?.name ? [{key: 'l', line: `${formatCommandLine(`${topic} cluster step-down`, ...names)} `}] : []
 
 const letterTab = (api: JetStreamApi, decoder: Decoder, name: string) => ({
   'Dead Letters': () => new ListView(letterList(api, decoder, name)),
 })
 
-const streamPage = (api: JetStreamApi, decoder: Decoder, name: string, first: Page['tabs']): Page => ({
+const streamPage = (api: JetStreamApi, decoder: Decoder, name: string, first: BrowsePage['tabs']): BrowsePage => ({
   title: name,
   tabs: {
     ...first,
@@ -238,7 +238,7 @@ const streamPage = (api: JetStreamApi, decoder: Decoder, name: string, first: Pa
 /** Number of values in the plot of a lag. */
 const PLOTTED = 15
 
-function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): Source {
+function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): ListSource {
   const delivered = rates()
   const lags = new Map<string, number[]>()
   return completeList<ConsumerInfo>({
@@ -247,7 +247,7 @@ function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): Sour
     empty: `This stream has no consumers. A consumer delivers its messages, and remembers which ones were processed.
 
 Press a to create one, or tab for the messages.`,
-    actions: [{key: 'a', line: `${lineFor('consumer add', stream)} `}],
+    actions: [{key: 'a', line: `${formatCommandLine('consumer add', stream)} `}],
     orders: {
       problem: (info) => byProblem(problemOfConsumer(info), lagOf(info)),
       lag: lagOf,
@@ -273,7 +273,7 @@ Press a to create one, or tab for the messages.`,
         number(info.num_redelivered ?? 0),
         perSecond(delivered(name, info.delivered?.consumer_seq ?? 0)),
         isPush(config) ? '' : number(info.num_waiting ?? 0),
-        leaderOf(cluster),
+        getLeader(cluster),
         problemCell(problem),
       ]
       const actions = consumerActions(info)
@@ -282,7 +282,7 @@ Press a to create one, or tab for the messages.`,
   })
 }
 
-function problemOfConsumer(info: ConsumerInfo): Problem | undefined {
+function problemOfConsumer(info: ConsumerInfo): RowProblem | undefined {
   if (!info.created) return {severity: 'critical', text: 'cannot be reached: it has no leader, or is too slow'}
   const [worst] = worstFirst(consumerProblems(info))
   return worst && {severity: worst.severity, text: worst.evidence}
@@ -293,8 +293,8 @@ function consumerPage(
   api: JetStreamApi,
   decoder: Decoder,
   {stream_name: stream, name, config}: ConsumerInfo,
-  actions: Action[],
-): Page {
+  actions: KeyAction[],
+): BrowsePage {
   const {filter_subject: one, filter_subjects: several} = config
   const subjects = one ? [one] : (several ?? [])
   const next = async () => plus((await consumerInfo(api, stream, name)).ack_floor?.stream_seq ?? 0, 1)
@@ -307,8 +307,8 @@ function consumerPage(
   }
 }
 
-function consumerActions({stream_name: stream, name, paused, cluster}: ConsumerInfo): Action[] {
-  const line = (command: string) => lineFor(`consumer ${command}`, stream, name)
+function consumerActions({stream_name: stream, name, paused, cluster}: ConsumerInfo): KeyAction[] {
+  const line = (command: string) => formatCommandLine(`consumer ${command}`, stream, name)
   return [
     paused ? {key: 'u', line: line('resume')} : {key: 'p', line: line('pause')},
     {key: 'e', line: line('edit --interactive')},
@@ -317,7 +317,7 @@ function consumerActions({stream_name: stream, name, paused, cluster}: ConsumerI
   ]
 }
 
-const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): Source =>
+const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): ListSource =>
   completeList({
     head: ['Subject', 'Messages'],
     orders: {name: undefined, messages: ({messages}) => messages},
@@ -325,6 +325,6 @@ const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): Sourc
     read: () => streamSubjects(api, stream),
     item: ({name, messages}) => ({
       cells: [name, number(messages)],
-      open: () => pageWith(name, () => new MessageView(api, decoder, stream, {subjects: [name]})),
+      open: () => createPage(name, () => new MessageView(api, decoder, stream, {subjects: [name]})),
     }),
   })

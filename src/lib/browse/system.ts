@@ -1,29 +1,29 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {allInOrder} from '../concurrent.ts'
 import {NotFoundError} from '../errors.ts'
-import {type Integer, integerOf, plus} from '../integers.ts'
+import {type Integer, readInteger, plus} from '../integers.ts'
 import type {Json} from '../jetstream/api.ts'
 import {toJson} from '../json.ts'
 import {bytes, counted, duration, number, span} from '../output/human.ts'
-import {accountName, rowOf as connectionRow} from '../server/connections.ts'
+import {accountName, toConnectionRow as connectionRow} from '../server/connections.ts'
 import {renderServerInfo} from '../server/info.ts'
-import {rowOf as serverRow} from '../server/list.ts'
+import {toServerRow as serverRow} from '../server/list.ts'
 import {matchStats, renderInfo} from '../service/info.ts'
 import {Services, type Stats} from '../service/services.ts'
-import {answersOf, type Servers} from '../system/servers.ts'
+import {collectAnswers, type Servers} from '../system/servers.ts'
 import {completeList, ListView} from './list.ts'
 import {TextView} from './text.ts'
-import {type Page, pageWith} from './view.ts'
+import {type BrowsePage, createPage} from './view.ts'
 
 type Service = {name: string; instances: Stats[]}
 
 const sum = ({instances}: Service, field: 'num_requests' | 'num_errors' | 'processing_time'): Integer =>
-  instances.flatMap(({endpoints}) => endpoints.map((endpoint) => integerOf(endpoint[field]))).reduce(plus, 0)
+  instances.flatMap(({endpoints}) => endpoints.map((endpoint) => readInteger(endpoint[field]))).reduce(plus, 0)
 
 const averageTime = (service: Service): number =>
   Math.round(Number(sum(service, 'processing_time')) / Math.max(1, Number(sum(service, 'num_requests'))))
 
-export function serviceList(nc: NatsConnection, timeout: number): Page {
+export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
   const services = new Services(nc, timeout)
   const describe = async (name: string) => {
     const [infos, stats] = await allInOrder([services.all('INFO', {name}), services.all('STATS', {name})])
@@ -61,15 +61,15 @@ export function serviceList(nc: NatsConnection, timeout: number): Page {
         span(averageTime(service)),
         lastError ?? '',
       ]
-      return {cells, open: () => pageWith(name, () => new TextView(() => describe(name)))}
+      return {cells, open: () => createPage(name, () => new TextView(() => describe(name)))}
     },
   })
-  return pageWith('Services', () => new ListView(source))
+  return createPage('Services', () => new ListView(source))
 }
 
-export function serverList(servers: Servers): Page {
+export function serverList(servers: Servers): BrowsePage {
   const describe = async (id: string) => {
-    const {answers} = await answersOf(servers, {kind: 'VARZ', select: {id}, expect: 1})
+    const {answers} = await collectAnswers(servers, {kind: 'VARZ', select: {id}, expect: 1})
     return answers.map(({server, data}) => renderServerInfo(server, data)).join('\n')
   }
   const source = completeList({
@@ -82,7 +82,7 @@ export function serverList(servers: Servers): Page {
       cpu: ({cpu}) => Math.round(cpu),
     },
     name: ({name}: ReturnType<typeof serverRow>) => name,
-    read: async () => (await answersOf(servers, {kind: 'STATSZ'})).answers.map(serverRow),
+    read: async () => (await collectAnswers(servers, {kind: 'STATSZ'})).answers.map(serverRow),
     item: ({name, id, cluster, ver, connections, subscriptions, mem, cpu, slow_consumers, uptime, rtt}) => ({
       cells: [
         name,
@@ -100,17 +100,17 @@ export function serverList(servers: Servers): Page {
         slow_consumers > 0
           ? {severity: 'warning', text: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`}
           : undefined,
-      open: () => pageWith(name, () => new TextView(() => describe(id))),
+      open: () => createPage(name, () => new TextView(() => describe(id))),
     }),
   })
-  return pageWith('Servers', () => new ListView(source))
+  return createPage('Servers', () => new ListView(source))
 }
 
 /** Maximum number of connections that are read from each server. */
 const MAX_CONNECTIONS = 1024
 
 /** The connections of the account, or of all accounts for a user of the system account. */
-export function connectionList(servers: Servers): Page {
+export function connectionList(servers: Servers): BrowsePage {
   type Row = ReturnType<typeof connectionRow> & {whole: Json}
   const source = completeList<Row>({
     head: ['CID', 'Name', 'Account', 'Address', 'Server', 'Uptime', 'In Msgs', 'Out Msgs', 'Subs'],
@@ -124,7 +124,7 @@ export function connectionList(servers: Servers): Page {
     name: ({name, server, cid}) => `${name} ${server} ${cid}`,
     async read() {
       const options = {auth: true, subscriptions: true, limit: MAX_CONNECTIONS, sort: 'msgs_to'}
-      const {answers} = await answersOf(servers, {kind: 'CONNZ', options, onePage: true})
+      const {answers} = await collectAnswers(servers, {kind: 'CONNZ', options, onePage: true})
       return answers.flatMap(({server, data}) =>
         (data.connections as Json[]).map((whole) => ({...connectionRow(whole, server, data.now), whole})),
       )
@@ -141,8 +141,8 @@ export function connectionList(servers: Servers): Page {
         number(row.out_msgs),
         number(row.subscriptions),
       ],
-      open: () => pageWith(`${row.server} ${row.cid}`, () => new TextView(async () => toJson(row.whole, 2))),
+      open: () => createPage(`${row.server} ${row.cid}`, () => new TextView(async () => toJson(row.whole, 2))),
     }),
   })
-  return pageWith('Connections', () => new ListView(source))
+  return createPage('Connections', () => new ListView(source))
 }

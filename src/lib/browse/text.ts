@@ -5,7 +5,7 @@ import {pass, type Text} from '../output/gate.ts'
 import {bytes, number} from '../output/human.ts'
 import {textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
-import {type Action, distanceOf, type Size, type View} from './view.ts'
+import {type KeyAction, getScrollDistance, type Size, type View} from './view.ts'
 
 /** A text of any length. */
 export class TextView implements View {
@@ -13,7 +13,7 @@ export class TextView implements View {
   readonly keys = []
   readonly isReady = true
   readonly empty = 'Nothing to show.'
-  readonly actions: Action[]
+  readonly actions: KeyAction[]
   private readonly read: () => Promise<Text>
   private text = ''
   private lines: string[] = []
@@ -22,7 +22,7 @@ export class TextView implements View {
   /** The width that the lines were broken for; 0 for a new text. */
   private width = 0
 
-  constructor(read: () => Promise<Text>, actions: Action[] = []) {
+  constructor(read: () => Promise<Text>, actions: KeyAction[] = []) {
     this.read = read
     this.actions = actions
   }
@@ -52,7 +52,7 @@ export class TextView implements View {
   }
 
   press(key: string, {height}: Size): boolean | undefined {
-    const distance = distanceOf(key, height)
+    const distance = getScrollDistance(key, height)
     if (distance === undefined) return undefined
     this.first = Math.max(0, Math.min(this.first + distance, this.lines.length - height))
     return false

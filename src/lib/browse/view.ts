@@ -26,10 +26,10 @@ export type ActionKey = keyof typeof KEYS
  * A command line for what is selected. If it ends with a space, the user completes it, or confirms it with Return. Any
  * other line runs at once, so its command must ask before it changes anything.
  */
-export type Action = {key: ActionKey; line: string}
+export type KeyAction = {key: ActionKey; line: string}
 
 /** A command line with existing names, which may look like flags or contain spaces. Flags belong to `command`. */
-export const lineFor = (command: string, ...names: string[]): string =>
+export const formatCommandLine = (command: string, ...names: string[]): string =>
   [command, ...(names.some((name) => name.startsWith('-')) ? ['--'] : []), ...names.map(shellWord)].join(' ')
 
 /** A key that asks for a text. */
@@ -43,10 +43,10 @@ export type Prompt = {
 }
 
 /** What is wrong with an item, such as `W has 5 unacknowledged messages …`. */
-export type Problem = {severity: Severity; text: string}
+export type RowProblem = {severity: Severity; text: string}
 
 /** The text of a problem in a list. Its marks show the severity without colours, too. */
-export const problemCell = (problem: Problem | undefined): string =>
+export const problemCell = (problem: RowProblem | undefined): string =>
   problem ? `${problem.severity === 'critical' ? '!!' : '!'} ${problem.text}` : ''
 
 /** The content below the title. */
@@ -54,17 +54,17 @@ export interface View {
   /** For the title: `12, by lag`. */
   readonly caption: string
   readonly prompts: Prompt[]
-  readonly actions: Action[]
+  readonly actions: KeyAction[]
   /** Other keys, for the help: `s: sort by name, lag`. */
   readonly keys: string[]
   /** What is wrong with the selected item. */
-  readonly problem?: Problem | undefined
+  readonly problem?: RowProblem | undefined
   /** Whether something was read, so that keys can move in it. */
   readonly isReady: boolean
   /** What to do if there is nothing to show. */
   readonly empty: string
   /** The page of the selected item; undefined if selecting it does something else. */
-  open?(): Page | undefined
+  open?(): BrowsePage | undefined
   /** Reads what is visible. */
   load(size: Size): Promise<void>
   /** Returns no lines if there is nothing to show. */
@@ -74,13 +74,13 @@ export interface View {
 }
 
 /** A title with one view, or several that Tab switches between. */
-export type Page = {title: string; tabs: {[label: string]: () => View}}
+export type BrowsePage = {title: string; tabs: {[label: string]: () => View}}
 
 /** A page with only one view. */
-export const pageWith = (title: string, view: () => View): Page => ({title, tabs: {'': view}})
+export const createPage = (title: string, view: () => View): BrowsePage => ({title, tabs: {'': view}})
 
 /** How far a key moves in a list or text with this many visible lines. */
-export function distanceOf(key: string, lines: number): number | undefined {
+export function getScrollDistance(key: string, lines: number): number | undefined {
   const distances: {[key: string]: number} = {
     up: -1,
     k: -1,

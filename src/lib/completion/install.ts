@@ -2,7 +2,7 @@ import {dirname, join} from 'node:path'
 import {CliError, ExitCode} from '../errors.ts'
 import {makeFolder, readIfExists, replaceFile} from '../files.ts'
 import {dataHome, homeFolder} from '../platform.ts'
-import type {Shell} from './shells.ts'
+import type {ShellName} from './shells.ts'
 
 /**
  * Writes the script to the file that the shell loads, and changes no other file.
@@ -10,7 +10,7 @@ import type {Shell} from './shells.ts'
  * @returns the file, and instructions for the user
  * @throws CliError (8) when the file exists with other content
  */
-export function install({script, place}: Shell, {force}: {force?: boolean}): {file: string; next: string} {
+export function install({script, place}: ShellName, {force}: {force?: boolean}): {file: string; next: string} {
   const {file, next} = place({data: dataHome(), config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config')})
   const before = readIfExists(file)
   if (before !== undefined && before !== script && !force)

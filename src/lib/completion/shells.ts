@@ -6,7 +6,7 @@ import {quote} from '../secrets.ts'
 /** A word that can be completed at the cursor, with a short description. */
 export type Candidate = {value: string; about?: string}
 
-export type Shell = {
+export type ShellName = {
   /** Registers the completion: it runs `nats __complete SHELL …` and shows the lines that this prints. */
   script: string
   /** The file that the shell loads, in the XDG folders for data or configuration, and instructions for the user. */
@@ -41,7 +41,7 @@ complete -F _nats nats nats.js
 /** Characters that bash interprets outside of quotes. */
 const SPECIAL = /[^\w@%+=:,./\u0080-\uffff-]/g
 
-export const bash: Shell = {
+export const bash: ShellName = {
   script: bashScript,
   place({data}) {
     const file = join(process.env.BASH_COMPLETION_USER_DIR || join(data, 'bash-completion'), 'completions', 'nats')
@@ -138,7 +138,7 @@ if [[ $funcstack[1] == _nats ]]; then _nats "$@"; else compdef _nats nats nats.j
 /** In `_describe`, a colon ends the name. */
 const escapeColons = (text: string) => text.replace(/[\\:]/g, '\\$&')
 
-const zsh: Shell = {
+const zsh: ShellName = {
   script: zshScript,
   place({data}) {
     const folder = join(data, 'zsh', 'site-functions')
@@ -174,7 +174,7 @@ complete -c nats -f -k -a '(__nats_complete)'
 complete -c nats.js -f -k -a '(__nats_complete)'
 `
 
-const fish: Shell = {
+const fish: ShellName = {
   script: fishScript,
   place: ({config}) => ({file: join(config, 'fish', 'completions', 'nats.fish'), next: 'Active in all fish sessions.'}),
   read: (words) => ({words, print: ({value, about}) => (about ? `${value}\t${about}` : value)}),
@@ -197,7 +197,7 @@ Register-ArgumentCompleter -Native -CommandName nats, nats.js -ScriptBlock {
 }
 `
 
-export const powershell: Shell = {
+export const powershell: ShellName = {
   script: powershellScript,
   place({data}) {
     const file = join(data, 'nats', 'completion.ps1')
@@ -216,7 +216,7 @@ export const powershell: Shell = {
 const quoteForPowershell = (word: string) =>
   /^[\w.:/=+-]+$/.test(word) ? word : `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`
 
-export const shells: {[name: string]: Shell} = {bash, zsh, fish, powershell}
+export const shells: {[name: string]: ShellName} = {bash, zsh, fish, powershell}
 
 /** @throws UsageError when $SHELL is not one of these */
 export function currentShell(path = process.env.SHELL ?? ''): string {

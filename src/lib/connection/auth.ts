@@ -1,6 +1,6 @@
 import type {Server} from '../wire/server.ts'
 import {findSystemLogin} from './exec-login.ts'
-import {type Setting, type Settings, sourceOf} from './settings.ts'
+import {type Setting, type Settings, describeSource} from './settings.ts'
 
 const LABELS = {creds: 'credentials file', nsc: 'credentials of nsc', nkey: 'nkey', jwt: 'JWT'}
 
@@ -36,7 +36,7 @@ export function chooseLogin(settings: Settings, server: Server): Login {
   const login: Login = {sent: [], unused: []}
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
-    const from = sourceOf(settings.server, 'server')
+    const from = describeSource(settings.server, 'server')
     if (server.password === undefined) {
       login.token = server.user
       login.sent.push(`token in the URL (${from})`)
@@ -45,35 +45,35 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       login.password = server.password
       login.sent.push(`user "${server.user}" in the URL (${from})`)
     }
-    if (pair) login.unused.push(`${sourceOf(pair.user, 'user')}: the URL takes precedence`)
-    if (token) login.unused.push(`${sourceOf(token, 'token')}: the URL takes precedence`)
+    if (pair) login.unused.push(`${describeSource(pair.user, 'user')}: the URL takes precedence`)
+    if (token) login.unused.push(`${describeSource(token, 'token')}: the URL takes precedence`)
   } else {
     if (pair) {
       login.user = pair.user.value
       login.password = pair.password.value
-      const sources = new Set([sourceOf(pair.user, 'user'), sourceOf(pair.password, 'password')])
+      const sources = new Set([describeSource(pair.user, 'user'), describeSource(pair.password, 'password')])
       login.sent.push(`user "${login.user}" (${[...sources].join(', ')})`)
     }
     if (token) {
       login.token = token.value
       const why = token.source.name.toLowerCase().endsWith('user') ? ', a user without a password' : ''
-      login.sent.push(`token (${sourceOf(token, 'token')}${why})`)
+      login.sent.push(`token (${describeSource(token, 'token')}${why})`)
     }
     if (server.user !== undefined)
-      login.unused.push(`the user in the URL: ${sourceOf((user ?? token)!, 'user')} takes precedence`)
-    if (password && !user) login.unused.push(`${sourceOf(password, 'password')}: no user is given`)
-    if (user && !password) login.unused.push(`${sourceOf(user, 'user')}: no password is given`)
+      login.unused.push(`the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`)
+    if (password && !user) login.unused.push(`${describeSource(password, 'password')}: no user is given`)
+    if (user && !password) login.unused.push(`${describeSource(user, 'user')}: no password is given`)
   }
 
   for (const kind of ['creds', 'nsc', 'nkey', 'jwt'] as const) {
     const setting = settings[kind]
     if (!setting) continue
-    if (pair) login.unused.push(`${sourceOf(setting, kind)}: user and password take precedence`)
+    if (pair) login.unused.push(`${describeSource(setting, kind)}: user and password take precedence`)
     else if (login.key)
-      login.unused.push(`${sourceOf(setting, kind)}: ${sourceOf(login.key.setting, login.key.kind)} takes precedence`)
+      login.unused.push(`${describeSource(setting, kind)}: ${describeSource(login.key.setting, login.key.kind)} takes precedence`)
     else {
       login.key = {kind, setting}
-      login.sent.push(`${LABELS[kind]} (${sourceOf(setting, kind)})`)
+      login.sent.push(`${LABELS[kind]} (${describeSource(setting, kind)})`)
     }
   }
   return login

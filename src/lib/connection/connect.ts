@@ -5,9 +5,9 @@ import {Client, type ClientOptions} from '../wire/client.ts'
 import {isConfirmed} from '../wire/connection.ts'
 import {isFromServer} from '../wire/fault.ts'
 import {closeReason, isConnected} from '../wire/internals.ts'
-import {hostAndPort, type Server, urlOf} from '../wire/server.ts'
+import {hostAndPort, type Server, formatUrl} from '../wire/server.ts'
 import {chooseLogin, type Login} from './auth.ts'
-import {connectionError, explainFailure, type Failure, refusesLogin} from './failure.ts'
+import {connectionError, explainFailure, type ConnectionFailure, refusesLogin} from './failure.ts'
 import {isRefusal} from './flush.ts'
 import {withSecrets} from './location.ts'
 import {parseProxy, type Settings} from './settings.ts'
@@ -59,7 +59,7 @@ async function authenticatorOf(login: Login, settings: Settings): Promise<Authen
  */
 export async function openConnection(settings: Settings, events: ConnectionEvents): Promise<NatsConnection> {
   const prepared = await prepare(settings)
-  const failures: Failure[] = []
+  const failures: ConnectionFailure[] = []
   for (const server of shuffled(prepared.servers)) {
     const client = new Client(prepared, server)
     try {
@@ -74,14 +74,14 @@ export async function openConnection(settings: Settings, events: ConnectionEvent
 }
 
 /** Explains why the server of the current or last attempt cannot be used. */
-export function explain({server, transport}: Client, {settings, logins}: Prepared, error: Error): Failure {
+export function explain({server, transport}: Client, {settings, logins}: Prepared, error: Error): ConnectionFailure {
   const {stage = 'resolve', encrypted = false} = transport ?? {}
   return explainFailure({error, stage, encrypted, server, settings, login: logins.get(server)!})
 }
 
 async function follow(client: Client, prepared: Prepared, events: ConnectionEvents): Promise<void> {
   const {handler, connection} = client
-  const shown = (address: string) => urlOf({...client.serverAt(address), ...hostAndPort(address)})
+  const shown = (address: string) => formatUrl({...client.serverAt(address), ...hostAndPort(address)})
   const {report, refusal} = reporter(client, shown, events)
   handler.watcher = {
     status: report,

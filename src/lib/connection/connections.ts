@@ -4,7 +4,7 @@ import {contextInUse, findContext, isContextNamed, type SavedContext} from './co
 import type {GivenFlags, Settings} from './settings.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
-export type Pool = {
+export type ConnectionPool = {
   connect(settings: Settings, events: ConnectionEvents): Promise<NatsConnection>
   /** @param isReusable false if the command was interrupted, and may still use the connection */
   release(connection: NatsConnection, isReusable: boolean): Promise<void>
@@ -21,7 +21,7 @@ type Options = {
   /** The version of this program. */
   version: string
   events: ConnectionEvents
-  pool?: Pool
+  pool?: ConnectionPool
   /** What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that only reads. */
   change?: string
 }
@@ -92,7 +92,7 @@ export class Connections {
    *
    * @throws NotFoundError (3) if the context does not exist
    */
-  settingsOf(name: string): Promise<Settings> {
+  loadSettings(name: string): Promise<Settings> {
     const {timeout, trace} = this.flags
     const {NATS_TIMEOUT, NATS_READ_ONLY} = process.env
     return this.resolve({timeout, trace}, {NATS_TIMEOUT, NATS_READ_ONLY}, () => findContext(name))

@@ -3,7 +3,7 @@ import {CliError, ExitCode, UsageError} from '../errors.ts'
 import {MASK} from '../secrets.ts'
 import type {Login} from './auth.ts'
 import {opener, shownLocation} from './location.ts'
-import {type Setting, type SettingName, type Settings, sourceOf} from './settings.ts'
+import {type Setting, type SettingName, type Settings, describeSource} from './settings.ts'
 
 const encode = (text: string) => new TextEncoder().encode(text)
 const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/
@@ -19,7 +19,7 @@ const SIGNATURE_LENGTH = 86
 export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Promise<Authenticator | undefined> {
   if (!key) {
     if (!seed || givenJwt) return undefined
-    throw new UsageError(`${sourceOf(seed, 'seed')} needs a JWT`, 'give --jwt as well, or --nkey FILE for a seed alone')
+    throw new UsageError(`${describeSource(seed, 'seed')} needs a JWT`, 'give --jwt as well, or --nkey FILE for a seed alone')
   }
   const {kind, setting} = key
   if (kind === 'jwt') {
@@ -38,7 +38,7 @@ export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Pro
       if (nonce) return nkeyAuthenticator(encode(findSeed(read(), setting, kind)))(nonce)
       throw new CliError('the server does not use nkeys', {
         exitCode: ExitCode.Auth,
-        hint: `omit ${sourceOf(setting, kind)}`,
+        hint: `omit ${describeSource(setting, kind)}`,
       })
     }
   }
@@ -87,7 +87,7 @@ function findSeed(text: string, setting: Setting, name: SettingName): string {
 
 function broken(setting: Setting, name: SettingName, problem: string): never {
   const place = shownLocation(setting.value, name === 'jwt' || name === 'seed')
-  throw new UsageError(`${sourceOf(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`, HINTS[name])
+  throw new UsageError(`${describeSource(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`, HINTS[name])
 }
 
 const CREDENTIALS = 'a credentials file contains the JWT and the nkey seed of a user'

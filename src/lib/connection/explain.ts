@@ -1,15 +1,15 @@
 import {bytes, duration, goDuration} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'
 import {MASK, maskUrls} from '../secrets.ts'
-import {urlOf} from '../wire/server.ts'
+import {formatUrl} from '../wire/server.ts'
 import {chooseLogin} from './auth.ts'
 import {shownLocation} from './location.ts'
-import type {Probe, Step} from './probe.ts'
-import {maskedUrlOf} from './servers.ts'
-import {type Setting, type SettingName, type Settings, type Source, sourceOf} from './settings.ts'
+import type {Probe, ProbeStep} from './probe.ts'
+import {formatMaskedUrl} from './servers.ts'
+import {type Setting, type SettingName, type Settings, type SettingSource, describeSource} from './settings.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
-export type ShownSetting = {setting: SettingName; value: string | boolean | null; source: Source | null}
+export type ShownSetting = {setting: SettingName; value: string | boolean | null; source: SettingSource | null}
 
 const LABELS: Record<SettingName, string> = {
   server: 'Server',
@@ -45,7 +45,7 @@ export const showSettings = (settings: Settings): ShownSetting[] =>
   }))
 
 function shownValue(name: SettingName, settings: Settings): string | boolean | undefined {
-  if (name === 'server') return settings.server.value.map(maskedUrlOf).join(', ')
+  if (name === 'server') return settings.server.value.map(formatMaskedUrl).join(', ')
   if (name === 'timeout') return goDuration(settings.timeout.value)
   if (name === 'tlsfirst') return settings.tlsfirst.value
   const setting: Setting | undefined = settings[name]
@@ -62,13 +62,13 @@ export type ShownLogin = {server: string; sent: string[]; unused: string[]}
 export const showLogins = (settings: Settings): ShownLogin[] =>
   settings.server.value.map((server) => {
     const {sent, unused} = chooseLogin(settings, server)
-    return {server: urlOf(server), sent, unused}
+    return {server: formatUrl(server), sent, unused}
   })
 
 export function settingsSections(settings: Settings, logins: ShownLogin[]): Section[] {
   const rows = showSettings(settings).flatMap(({setting, value, source}): Row[] => {
     if (value === null) return []
-    const from = source!.from === 'default' ? 'default' : sourceOf({source: source!}, setting)
+    const from = source!.from === 'default' ? 'default' : describeSource({source: source!}, setting)
     return [[LABELS[setting], `${value} (${from})`]]
   })
   const {readOnly} = settings
@@ -89,7 +89,7 @@ export function settingsSections(settings: Settings, logins: ShownLogin[]): Sect
   return [{rows}, ...credentials]
 }
 
-const STEP_LABELS: Record<Step['step'], string> = {
+const STEP_LABELS: Record<ProbeStep['step'], string> = {
   resolve: 'Resolve',
   connect: 'Connect',
   proxy: 'SOCKS5 Proxy',
@@ -109,7 +109,7 @@ export const probeSections = (probes: Probe[]): Section[] =>
     ],
   }))
 
-function shownStep({status, duration: nanoseconds, detail}: Step, problem?: string): string {
+function shownStep({status, duration: nanoseconds, detail}: ProbeStep, problem?: string): string {
   const details = Object.entries(detail).map(([name, value]) =>
     name === 'max_payload' ? `maximum payload ${bytes(Number(value))}` : `${name} ${String(value)}`,
   )

@@ -2,16 +2,16 @@ import {CliError, ExitCode} from '../errors.ts'
 import {goDuration} from '../output/human.ts'
 import {quote} from '../secrets.ts'
 import {ServerFault} from '../wire/fault.ts'
-import {isWebSocket, type Server, type Stage, urlOf} from '../wire/server.ts'
+import {isWebSocket, type Server, type ConnectStage, formatUrl} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
 import type {Login} from './auth.ts'
-import {type Settings, sourceOf} from './settings.ts'
+import {type Settings, describeSource} from './settings.ts'
 
-export type Failure = {server: string; problem: string; hint: string; exitCode: number}
+export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
 
 export type Attempt = {
   error: Error & {code?: string}
-  stage: Stage
+  stage: ConnectStage
   encrypted: boolean
   server: Server
   settings: Settings
@@ -24,11 +24,11 @@ const {Auth, Timeout, Unreachable} = ExitCode
 const CHECK_LOG = 'check the log of the server'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
-export function explainFailure(attempt: Attempt): Failure {
+export function explainFailure(attempt: Attempt): ConnectionFailure {
   const {source} = attempt.settings.server
   const from = source.from === 'context' ? ` (context "${source.name}")` : ''
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
-  return {server: `${urlOf(attempt.server)}${from}`, problem, hint, exitCode}
+  return {server: `${formatUrl(attempt.server)}${from}`, problem, hint, exitCode}
 }
 
 function explain(attempt: Attempt): Explanation {
@@ -68,7 +68,7 @@ function explainTimeout({stage, server, settings}: Attempt): Explanation {
   const {value, source} = settings.timeout
   const limit = `within ${goDuration(value)} (${source.from === 'default' ? '--timeout' : source.name})`
   const tlsFirst = settings.tlsfirst.value ? '' : '; one that starts with TLS needs --tlsfirst'
-  const problems: Record<Stage, [string, string]> = {
+  const problems: Record<ConnectStage, [string, string]> = {
     proxy: ['the SOCKS5 proxy did not answer', 'check --socks-proxy'],
     resolve: [`the name ${server.host} was not resolved`, 'check the DNS of this machine'],
     connect: ['no answer', 'check the address, and whether a firewall blocks it'],
@@ -104,7 +104,7 @@ function explainRefusal({error, login: {sent, unused}}: Attempt): Explanation {
 
 function explainProxy({error, settings, server}: Attempt): Explanation {
   const {code, message} = rootCause(error)
-  const from = sourceOf(settings['socks-proxy']!, 'socks-proxy')
+  const from = describeSource(settings['socks-proxy']!, 'socks-proxy')
   if (/authentication/i.test(message))
     return ['the SOCKS5 proxy rejected the user', `use socks5://USER:PASSWORD@HOST:PORT (${from})`, Auth]
   const [, reason] = message.match(/rejected connection - (\w+)/) ?? []
@@ -127,9 +127,9 @@ const CERTIFICATE_REFUSED =
 function explainTls({error, stage, encrypted, server, settings}: Attempt): Explanation | undefined {
   const {code = '', message} = error
   const {tlscert, tlsca} = settings
-  const ca = tlsca && sourceOf(tlsca, 'tlsca')
+  const ca = tlsca && describeSource(tlsca, 'tlsca')
   if (error instanceof NoTlsOffered) {
-    const requiredBy = ca ?? (server.scheme !== 'tls' && tlscert ? sourceOf(tlscert, 'tlscert') : 'the tls:// URL')
+    const requiredBy = ca ?? (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
     return [
       'the server does not support TLS',
       `${requiredBy} requires TLS; omit it only if an unencrypted connection is safe`,
@@ -159,7 +159,7 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
     return tlscert
       ? [
           'the server rejected the client certificate',
-          `check ${sourceOf(tlscert, 'tlscert')}: the server must trust its authority`,
+          `check ${describeSource(tlscert, 'tlscert')}: the server must trust its authority`,
           Auth,
         ]
       : ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
@@ -173,8 +173,8 @@ function rootCause(error: Error & {code?: string}): Error & {code?: string} {
 }
 
 /** Combines the failures of all servers. A refused login is the most specific cause, a timeout the least. */
-export function connectionError(failures: Failure[]): CliError {
-  const rank = ({exitCode}: Failure) => [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
+export function connectionError(failures: ConnectionFailure[]): CliError {
+  const rank = ({exitCode}: ConnectionFailure) => [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
   const [first] = failures.toSorted((a, b) => rank(a) - rank(b))
   const {exitCode, hint, server, problem} = first!
   const message =

@@ -4,7 +4,7 @@ import {CliError, UsageError} from '../errors.ts'
 import {readWhole} from '../files.ts'
 import {homeFolder} from '../platform.ts'
 import {cut, MASK, mayBeSecret} from '../secrets.ts'
-import {type Setting, type SettingName, type Settings, sourceOf} from './settings.ts'
+import {type Setting, type SettingName, type Settings, describeSource} from './settings.ts'
 
 /** The path of a location with `~`, `file://`, or environment variables, like in the Go client. */
 export function filePath(location: string): string {
@@ -30,7 +30,7 @@ export function shownLocation(location: string, orSecret = false): string {
 /** Returns a function that reads the location of a setting: a path, file://…, data:…, env://NAME, op://… or nsc://…. */
 export async function opener(setting: Setting, name: SettingName): Promise<() => string> {
   const {value} = setting
-  const where = sourceOf(setting, name)
+  const where = describeSource(setting, name)
   const [, scheme] = value.match(/^(data|env|op|nsc):/) ?? []
   switch (name === 'nsc' ? name : scheme) {
     case 'data':

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {isConnected, removeSubscriptions, socketsOf} from '../wire/internals.ts'
+import {isConnected, removeSubscriptions, listSockets} from '../wire/internals.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
 import type {Settings} from './settings.ts'
 
@@ -66,7 +66,7 @@ export class ConnectionPool {
   /** The sockets of all connections. */
   async sockets(): Promise<unknown[]> {
     const connections = await Promise.all([...this.pooled.values()].map(({connection}) => connection))
-    return connections.flatMap(socketsOf)
+    return connections.flatMap(listSockets)
   }
 
   async close(): Promise<void> {

@@ -3,13 +3,13 @@ import {CliError, describeError, ExitCode} from '../errors.ts'
 import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
 
-import {type Server, type Stage, type StageResult, urlOf} from '../wire/server.ts'
+import {type Server, type ConnectStage, type StageResult, formatUrl} from '../wire/server.ts'
 import {closeConnection, explain, type Prepared, prepare} from './connect.ts'
-import {connectionError, type Failure} from './failure.ts'
+import {connectionError, type ConnectionFailure} from './failure.ts'
 import type {Settings} from './settings.ts'
 
-export type Step = {
-  step: Stage | 'jetstream'
+export type ProbeStep = {
+  step: ConnectStage | 'jetstream'
   /** `none`: JetStream is not available, and not required. */
   status: 'ok' | 'none' | 'failed'
   /** Nanoseconds. */
@@ -18,7 +18,7 @@ export type Step = {
 }
 
 /** The steps of connecting to a server. Only the last one can fail. */
-export type Probe = {server: string; ok: boolean; steps: Step[]; failure?: Failure}
+export type Probe = {server: string; ok: boolean; steps: ProbeStep[]; failure?: ConnectionFailure}
 
 export async function probe(settings: Settings): Promise<Probe[]> {
   const prepared = await prepare(settings)
@@ -37,16 +37,16 @@ export function probeError(probes: Probe[]): CliError {
 }
 
 async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
-  const steps: Step[] = []
+  const steps: ProbeStep[] = []
   let last = performance.now()
-  const note = (step: Step['step'], status: Step['status'], detail: Step['detail'] = {}) => {
+  const note = (step: ProbeStep['step'], status: ProbeStep['status'], detail: ProbeStep['detail'] = {}) => {
     const now = performance.now()
     steps.push({step, status, duration: Math.round((now - last) * 1e6), detail})
     last = now
   }
-  const failed = (failure: Failure): Probe => ({server: failure.server, ok: false, steps, failure})
+  const failed = (failure: ConnectionFailure): Probe => ({server: failure.server, ok: false, steps, failure})
 
-  const passed = (stage: Stage, result: StageResult) => note(stage, 'ok', detailOf(result))
+  const passed = (stage: ConnectStage, result: StageResult) => note(stage, 'ok', detailOf(result))
   const client = new Client({...prepared, passed}, server)
   let connection: NatsConnection
   try {
@@ -59,17 +59,17 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
     note('login', 'ok', await userOf(connection, prepared, server))
     const jetstream = await askJetStream(connection, prepared.settings)
     note('jetstream', jetstream.status, jetstream.detail)
-    return {server: urlOf(server), ok: true, steps}
+    return {server: formatUrl(server), ok: true, steps}
   } catch (error) {
     note('jetstream', 'failed')
     const {message: problem, hint = '', exitCode} = describeError(error)
-    return failed({server: urlOf(server), problem, hint, exitCode})
+    return failed({server: formatUrl(server), problem, hint, exitCode})
   } finally {
     await closeConnection(connection)
   }
 }
 
-function detailOf({addresses, address, certificate, tls, info}: StageResult): Step['detail'] {
+function detailOf({addresses, address, certificate, tls, info}: StageResult): ProbeStep['detail'] {
   if (addresses) return {addresses}
   if (address) return {address}
   if (tls) {
@@ -108,7 +108,7 @@ type Account = {
   error?: {description?: string}
 }
 
-async function askJetStream(connection: NatsConnection, settings: Settings): Promise<Pick<Step, 'status' | 'detail'>> {
+async function askJetStream(connection: NatsConnection, settings: Settings): Promise<Pick<ProbeStep, 'status' | 'detail'>> {
   const {'js-api-prefix': given, 'js-domain': domain, timeout} = settings
   const prefix = given?.value ?? (domain ? `$JS.${domain.value}.API` : '$JS.API')
   const absent = (reason: string) => {
@@ -143,7 +143,7 @@ function readAccount(answer: Msg): Account {
   throw new CliError('invalid response from JetStream: not a JSON object')
 }
 
-function compact(values: {[name: string]: string | number | undefined}): Step['detail'] {
+function compact(values: {[name: string]: string | number | undefined}): ProbeStep['detail'] {
   const kept = Object.entries(values).filter(([, value]) => value !== undefined && value !== '')
-  return Object.fromEntries(kept) as Step['detail']
+  return Object.fromEntries(kept) as ProbeStep['detail']
 }

@@ -2,7 +2,7 @@ import {lookup} from 'node:dns/promises'
 import {isIP} from 'node:net'
 import {failure} from '../errors.ts'
 import {largest, smallest} from '../integers.ts'
-import {type Server, urlOf} from '../wire/server.ts'
+import {type Server, formatUrl} from '../wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
 import {flushWithin} from './flush.ts'
 import type {Settings} from './settings.ts'
@@ -17,7 +17,7 @@ export type AddressResult = {time: string; address: string} & (({url: string} & 
  * Returns the server for each address of its host. With a proxy, or if the name cannot be resolved, only the server
  * itself.
  */
-export async function addressesOf(server: Server, settings: Settings): Promise<Server[]> {
+export async function resolveAddresses(server: Server, settings: Settings): Promise<Server[]> {
   if (isIP(server.host) || settings['socks-proxy']) return [server]
   const found = await lookup(server.host, {all: true}).catch(() => [])
   return found.length > 0 ? found.map(({address}) => ({...server, address})) : [server]
@@ -63,5 +63,5 @@ export function statistics(samples: number[]): RoundTrips {
   }
 }
 
-/** The URL of a server from `addressesOf`. */
-export const addressUrl = (server: Server): string => urlOf({...server, host: server.address ?? server.host})
+/** The URL of a server from `resolveAddresses`. */
+export const addressUrl = (server: Server): string => formatUrl({...server, host: server.address ?? server.host})

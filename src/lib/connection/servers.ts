@@ -1,7 +1,7 @@
 import {isIPv6} from 'node:net'
 import {UsageError} from '../errors.ts'
 import {MASK, maskUrls, quote} from '../secrets.ts'
-import {isWebSocket, type Server, urlOf} from '../wire/server.ts'
+import {isWebSocket, type Server, formatUrl} from '../wire/server.ts'
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 
@@ -79,8 +79,8 @@ const splitAt = (text: string, index: number): [string, string?] =>
   index < 0 ? [text] : [text.slice(0, index), text.slice(index)]
 
 /** The URL with its user name, but without password or token. */
-export function maskedUrlOf(server: Server): string {
-  if (server.user === undefined) return urlOf(server)
+export function formatMaskedUrl(server: Server): string {
+  if (server.user === undefined) return formatUrl(server)
   const login = server.password === undefined ? MASK : `${encodeURIComponent(server.user)}:${MASK}`
-  return urlOf(server).replace('://', `://${login}@`)
+  return formatUrl(server).replace('://', `://${login}@`)
 }

@@ -6,13 +6,13 @@ import type {Server, SocksProxy} from '../wire/server.ts'
 import {parseServers} from './servers.ts'
 
 /** The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the context. */
-export type Source = {
+export type SettingSource = {
   from: 'flag' | 'environment' | 'context' | 'default'
   name: string
   /** The key in the context file, if it is not the usual one. */
   key?: string
 }
-export type Setting<T = string> = {value: T; source: Source}
+export type Setting<T = string> = {value: T; source: SettingSource}
 
 type NamedContext = {name: string; context: {readonly [key: string]: unknown}}
 
@@ -57,7 +57,7 @@ export type Settings = {[K in Exclude<TextSetting, 'server' | 'timeout' | 'conne
   /** Name of the context in use. */
   context?: string
   /** What forbids commands that write or delete, if anything does. */
-  readOnly?: Source
+  readOnly?: SettingSource
 }
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
@@ -65,7 +65,7 @@ const DEFAULT_TIMEOUT = '5s'
 /** Prefixes, domains and names are parts of subjects and of the CONNECT line. */
 const MAX_NAME_BYTES = 255
 const SUBJECT_PREFIX = /^[^\s.*>]+(\.[^\s.*>]+)*$/
-const byDefault: Source = {from: 'default', name: 'default'}
+const byDefault: SettingSource = {from: 'default', name: 'default'}
 
 /**
  * Determines each setting: flag > environment > context > default. Empty values count as not set. auth.ts chooses
@@ -91,7 +91,7 @@ export function resolveSettings(
     const setting = find(flag)
     if (!setting) return undefined
     const fail = (problem: string) =>
-      new UsageError(`${sourceOf(setting, flag)}: ${quote(setting.value)} is ${problem}`)
+      new UsageError(`${describeSource(setting, flag)}: ${quote(setting.value)} is ${problem}`)
     if (Buffer.byteLength(setting.value) > MAX_NAME_BYTES) throw fail(`longer than ${MAX_NAME_BYTES} bytes`)
     if (!valid.test(setting.value)) throw fail(`not ${wanted}`)
     return setting
@@ -114,7 +114,7 @@ export function resolveSettings(
     server: servers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: tlsFirst(flags, context),
-    timeout: timeoutFrom(flags, env),
+    timeout: resolveTimeout(flags, env),
     'connection-name': check('connection-name', /^/, 'a name') ?? {
       value: `NATS CLI Version ${version}`,
       source: byDefault,
@@ -127,7 +127,7 @@ export function resolveSettings(
   }
 }
 
-const given = (value: unknown, source: Source): Setting | undefined =>
+const given = (value: unknown, source: SettingSource): Setting | undefined =>
   typeof value === 'string' && value !== '' ? {value, source} : undefined
 
 /** Adds the servers that nsc knows, if the context uses nsc and nothing names a server. */
@@ -135,13 +135,13 @@ export async function withServersOfNsc(settings: Settings): Promise<Settings> {
   const {nsc, server} = settings
   if (!nsc || server.source.from !== 'default') return settings
   const {serversOfNsc} = await import('./programs.ts')
-  const where = sourceOf(nsc, 'nsc')
+  const where = describeSource(nsc, 'nsc')
   const value = parseServers(await serversOfNsc(where, nsc), where)
   return value.length > 0 ? {...settings, server: {value, source: {...nsc.source, key: 'nsc'}}} : settings
 }
 
 export function servers(text: Setting | undefined): Setting<Server[]> {
-  const value = text && parseServers(text.value, sourceOf(text, 'server'))
+  const value = text && parseServers(text.value, describeSource(text, 'server'))
   if (text && value?.length) return {value, source: text.source}
   return {value: parseServers(DEFAULT_SERVER, 'default'), source: byDefault}
 }
@@ -156,7 +156,7 @@ function login({user, password, token}: {[name in 'user' | 'password' | 'token']
 }
 
 /** How long to wait for connections and responses. Contexts have no timeout. */
-export function timeoutFrom(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
+export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
   const {value: text, source} = given(flags.timeout, {from: 'flag', name: '--timeout'}) ??
     given(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {value: DEFAULT_TIMEOUT, source: byDefault}
   const value = parseDuration(text)
@@ -175,13 +175,13 @@ function tlsFirst({tlsfirst: flag}: GivenFlags, context?: NamedContext): Setting
 }
 
 /** The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow changes. */
-function findReadOnly({NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv, context?: NamedContext): Source | undefined {
+function findReadOnly({NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv, context?: NamedContext): SettingSource | undefined {
   if (!/^(|0|false|no|off)$/i.test(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
   return context?.context.read_only === true ? {from: 'context', name: context.name} : undefined
 }
 
 /** The source of a setting in errors: `--user`, `NATS_USER`, `context "dev" (user)`. */
-export function sourceOf({source}: {source: Source}, setting: SettingName): string {
+export function describeSource({source}: {source: SettingSource}, setting: SettingName): string {
   const {from, name} = source
   if (from !== 'context') return name
   const {key} = {nsc: {key: 'nsc'}, tlsfirst: {key: 'tls_first'}, ...textSettings}[setting] as {key?: string}
@@ -201,7 +201,7 @@ export function parseProxy(setting: Setting | undefined): SocksProxy | undefined
       }
   } catch {}
   throw new UsageError(
-    `${sourceOf(setting, 'socks-proxy')}: ${quote(maskUrls(setting.value))} is not a SOCKS5 proxy`,
+    `${describeSource(setting, 'socks-proxy')}: ${quote(maskUrls(setting.value))} is not a SOCKS5 proxy`,
     'use socks5://HOST:PORT or socks5://USER:PASSWORD@HOST:PORT',
   )
 }

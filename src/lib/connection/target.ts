@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../errors.ts'
-import {addressOf} from '../wire/server.ts'
+import {formatAddress} from '../wire/server.ts'
 import {shellWord} from './context/context.ts'
 import type {SavedContext} from './context/store.ts'
 import {parseServers} from './servers.ts'
@@ -10,7 +10,7 @@ const isOverride = (setting: Setting<unknown> | undefined): boolean =>
 
 /** The name of the context, or the address of the server if it is not that of the context. */
 export function nameServer({context, server}: Settings): string {
-  return context && !isOverride(server) ? context : addressOf(server.value[0]!)
+  return context && !isOverride(server) ? context : formatAddress(server.value[0]!)
 }
 
 /** What a command acts on, for questions and reports: `prod`, `10.0.0.1:4222`, `prod, domain edge`. */
@@ -26,7 +26,7 @@ export function describeTarget(settings: Settings): string {
 export function describeOverruled({server}: Settings, {name, context}: SavedContext): string | undefined {
   if (server.source.from !== 'environment' || context.url === '') return undefined
   const saved = savedAddresses(context.url)
-  const used = server.value.map(addressOf)
+  const used = server.value.map(formatAddress)
   if (used.every((address) => saved.includes(address))) return undefined
   return `WARNING: NATS_URL takes precedence over context "${name}": using ${used.join(', ')}; unset it to use the context`
 }
@@ -34,7 +34,7 @@ export function describeOverruled({server}: Settings, {name, context}: SavedCont
 /** An invalid URL is no error here, because it is not used. */
 function savedAddresses(url: string): string[] {
   try {
-    return parseServers(url, 'context').map(addressOf)
+    return parseServers(url, 'context').map(formatAddress)
   } catch {
     return []
   }

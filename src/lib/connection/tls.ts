@@ -3,16 +3,16 @@ import {UsageError} from '../errors.ts'
 import type {Tls} from '../wire/server.ts'
 import {readSystemAuthorities} from './authorities.ts'
 import {embedded, readLocation, shownLocation} from './location.ts'
-import {type Setting, type Settings, sourceOf} from './settings.ts'
+import {type Setting, type Settings, describeSource} from './settings.ts'
 
 type File = 'tlsca' | 'tlscert' | 'tlskey'
 
 export async function loadTls(settings: Settings): Promise<Tls> {
   const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
   const required = Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
-  if (tlscert && !tlskey) throw new UsageError(`${sourceOf(tlscert, 'tlscert')} needs its key`, 'give --tlskey as well')
+  if (tlscert && !tlskey) throw new UsageError(`${describeSource(tlscert, 'tlscert')} needs its key`, 'give --tlskey as well')
   if (tlskey && !tlscert)
-    throw new UsageError(`${sourceOf(tlskey, 'tlskey')} needs its certificate`, 'give --tlscert as well')
+    throw new UsageError(`${describeSource(tlskey, 'tlskey')} needs its certificate`, 'give --tlscert as well')
 
   const given = {ca: read(tlsca, 'tlsca'), cert: read(tlscert, 'tlscert'), key: read(tlskey, 'tlskey')}
   if (given.ca || given.cert) await check(given, settings)
@@ -38,7 +38,7 @@ async function check(given: {ca?: string; cert?: string; key?: string}, {tlsca, 
     }
   }
   const fail = (setting: Setting, flag: File, problem: string) => {
-    throw new UsageError(`${sourceOf(setting, flag)}: ${shownLocation(setting.value)} ${problem}`)
+    throw new UsageError(`${describeSource(setting, flag)}: ${shownLocation(setting.value)} ${problem}`)
   }
   if (given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca})))
     fail(tlsca!, 'tlsca', 'contains no certificate')
@@ -51,5 +51,5 @@ async function check(given: {ca?: string; cert?: string; key?: string}, {tlsca, 
 function read(setting: Setting | undefined, flag: File): string | undefined {
   if (!setting) return undefined
   if (setting.value.startsWith('data:')) return embedded(setting.value)
-  return readLocation(setting.value, sourceOf(setting, flag))
+  return readLocation(setting.value, describeSource(setting, flag))
 }

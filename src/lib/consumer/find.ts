@@ -2,7 +2,7 @@ import {Condition} from '../expression/condition.ts'
 import {loadServerFields} from '../expression/server-types.ts'
 import {ANY, objectType} from '../expression/types.ts'
 import {count, duration, Flags, type Given, text} from '../flags.ts'
-import {peersOf} from '../jetstream/cluster-info.ts'
+import {listPeers} from '../jetstream/cluster-info.ts'
 import {type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
 import {Criteria} from '../jetstream/pick.ts'
 
@@ -26,7 +26,7 @@ export const findFlags = {
   ),
 }
 
-export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
+export type FindConsumerOptions = Given<typeof findFlags> & {'api-level'?: number}
 
 /**
  * Returns a function that selects the consumers that meet all criteria.
@@ -34,7 +34,7 @@ export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
  * @throws UsageError for a wrong expression; the function, for a field that no consumer has
  */
 export function consumerFilter(
-  options: FindOptions,
+  options: FindConsumerOptions,
   warn: (text: string) => void,
   now = Date.now(),
 ): (infos: ConsumerInfo[]) => ConsumerInfo[] {
@@ -74,4 +74,4 @@ function compileCondition(source: string): Condition {
 const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
-const replicasOf = ({config, cluster}: ConsumerInfo) => config.num_replicas || peersOf(cluster).length + 1
+const replicasOf = ({config, cluster}: ConsumerInfo) => config.num_replicas || listPeers(cluster).length + 1

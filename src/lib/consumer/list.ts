@@ -7,7 +7,7 @@ import {
   type ConsumerInfo,
   describeMissingConsumers,
   listConsumers,
-  listConsumersOf,
+  listConsumersOfStreams,
   listReachableConsumers,
 } from '../jetstream/consumers.ts'
 import type {HealthProblem} from '../jetstream/health.ts'
@@ -70,7 +70,7 @@ export async function findConsumers(
   const streams = listing.items
     .filter(({config}) => isShown(config.name))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
-  const {listings, denied, failure} = await listConsumersOf(api, streams)
+  const {listings, denied, failure} = await listConsumersOfStreams(api, streams)
   // If listing is not permitted for any stream, throw the error for the first one.
   if (denied[0] !== undefined && listings.length === 0) await listConsumers(api, denied[0])
   return {

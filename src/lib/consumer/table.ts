@@ -59,7 +59,7 @@ export function renderConsumers(list: ConsumerInfo[], {streams, problems}: Extra
   })
 }
 
-export type ReportOptions = Extra & {
+export type ConsumerReportOptions = Extra & {
   title: string
   /** The number of messages of each stream. */
   messages: Map<string, Integer>
@@ -70,7 +70,7 @@ export type ReportOptions = Extra & {
  * The table of `consumer report`. Unless `raw`, it shows unprocessed messages also as a percentage of those in the
  * stream.
  */
-export function renderConsumerReport(list: ConsumerInfo[], options: ReportOptions): Span {
+export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerReportOptions): Span {
   const {title, messages, raw = false, streams, problems} = options
   const [count, wait] = raw ? [String, goDuration] : [number, duration]
   const share = (pending: Integer, all: Integer = 0) =>

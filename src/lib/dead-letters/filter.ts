@@ -4,7 +4,7 @@ import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../bodies/filter.ts'
 import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '../expression/types.ts'
 import {checkSubject, matcher} from '../message/subject.ts'
 import type {Letter, Warn} from './letters.ts'
-import {type Found, isStored} from './messages.ts'
+import {type LetterWithMessage, isStored} from './messages.ts'
 
 const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
 
@@ -31,7 +31,7 @@ const FIELDS: {[name: string]: ValueType} = {
 }
 
 class LetterScope extends MessageScope {
-  constructor({letter, message, problem}: Found) {
+  constructor({letter, message, problem}: LetterWithMessage) {
     super(message?.message, {sequence: letter.sequence, time: message?.time})
     Object.assign(this, letter, {stored: isStored(problem), problem})
   }
@@ -44,7 +44,7 @@ class LetterScope extends MessageScope {
 }
 
 /** Both methods throw as those of MessageFilter. */
-export type LetterFilter = {matches(found: Found): boolean; finish(): void}
+export type LetterFilter = {matches(found: LetterWithMessage): boolean; finish(): void}
 
 type Options = {subjects?: string[]; expression?: string; decoder?: Decoder; warn: Warn; isStrict: boolean}
 
@@ -55,7 +55,7 @@ export function createLetterFilter({subjects, expression, decoder, warn, isStric
   const options = {decoder, warn, isStrict, fields: FIELDS}
   const filter = expression === undefined ? undefined : new MessageFilter(expression, options)
 
-  function matches(found: Found): boolean {
+  function matches(found: LetterWithMessage): boolean {
     const message = found.message?.message
     if (isOnSubject && !(message && isOnSubject(message.subject))) return false
     if (!filter) return true

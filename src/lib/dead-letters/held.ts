@@ -7,10 +7,10 @@ import {publishOne} from '../jetstream/publish/one.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
 import {streamInfo, streamSubjects} from '../jetstream/streams.ts'
 import {decodeHeaders, encodeHeaders, type HeaderList} from '../message/headers.ts'
-import type {Stored} from '../stream/messages.ts'
+import type {StreamMessage} from '../stream/messages.ts'
 import type {Letter} from './letters.ts'
-import type {Origin} from './origin.ts'
-import type {Target} from './remove.ts'
+import type {LetterOrigin} from './origin.ts'
+import type {RemovalTarget} from './remove.ts'
 
 /**
  * Keeps a message while it is neither in its work queue nor published again. That is necessary if the queue has room
@@ -36,7 +36,7 @@ export class HeldMessages {
   }
 
   /** Creates the stream unless it exists, with the storage and replicas of the stream that the messages come from. */
-  async prepare({api, config: like}: Origin, announcement: Announcement): Promise<void> {
+  async prepare({api, config: like}: LetterOrigin, announcement: Announcement): Promise<void> {
     if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
     const config = {
       ...newStream(HELD_STREAM),
@@ -50,7 +50,7 @@ export class HeldMessages {
   }
 
   /** Stores the message of a letter, and reads it back. @throws CliError if the stream does not have it */
-  async add(letter: Letter, {message, time}: Stored): Promise<Target> {
+  async add(letter: Letter, {message, time}: StreamMessage): Promise<RemovalTarget> {
     const subject = this.toSubject(letter)
     const headers: HeaderList = [
       [SUBJECT, message.subject],
@@ -67,7 +67,7 @@ export class HeldMessages {
   }
 
   /** The message of a letter as it was in its stream, and where it is now. */
-  async read(letter: Letter, origin: Origin): Promise<{message: Stored; place: Target} | undefined> {
+  async read(letter: Letter, origin: LetterOrigin): Promise<{message: StreamMessage; place: RemovalTarget} | undefined> {
     const subject = this.toSubject(letter)
     this.subjects ??= this.listSubjects()
     if (!(await this.subjects).has(subject)) return undefined

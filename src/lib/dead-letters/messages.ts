@@ -5,13 +5,13 @@ import {isNotFound, type JetStreamApi} from '../jetstream/api.ts'
 import {toReceived} from '../jetstream/read/direct-message.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import {type Stored, toStored} from '../stream/messages.ts'
+import {type StreamMessage, toStored} from '../stream/messages.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {groupBy} from './group.ts'
 import {HeldMessages} from './held.ts'
 import type {Letter, Warn} from './letters.ts'
-import {findDomain, findOrigin, type Origin} from './origin.ts'
-import type {Target} from './remove.ts'
+import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
+import type {RemovalTarget} from './remove.ts'
 
 /**
  * Maximum number of concurrent requests for information about streams. A request for a stream without a leader lasts
@@ -32,8 +32,8 @@ const DELETED = 'stream deleted'
 const REPLACED = 'stream restored or created again'
 
 /** A letter with its message, or the reason why that cannot be read. `held` is where a replay has put the message. */
-export type Found = {letter: Letter} & (
-  | {origin: Origin; message: Stored; held?: Target; problem?: undefined}
+export type LetterWithMessage = {letter: Letter} & (
+  | {origin: LetterOrigin; message: StreamMessage; held?: RemovalTarget; problem?: undefined}
   | {origin?: undefined; message?: undefined; held?: undefined; problem: string}
 )
 
@@ -42,7 +42,7 @@ export const isStored = (problem: string | undefined): boolean =>
   problem !== GONE && problem !== DELETED && problem !== REPLACED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
-export async function* readMessages(api: JetStreamApi, letters: Letter[], warn: Warn): AsyncGenerator<Found> {
+export async function* readMessages(api: JetStreamApi, letters: Letter[], warn: Warn): AsyncGenerator<LetterWithMessage> {
   if (letters.length === 0) return
   const ours = await findDomain(api)
   const held = new HeldMessages(api, ours)
@@ -69,7 +69,7 @@ async function orProblem<T>(work: () => Promise<T>): Promise<T | string> {
 }
 
 /** @param letters sorted by sequence */
-async function* readStream(origin: Origin, letters: Letter[], held: HeldMessages, warn: Warn): AsyncGenerator<Found> {
+async function* readStream(origin: LetterOrigin, letters: Letter[], held: HeldMessages, warn: Warn): AsyncGenerator<LetterWithMessage> {
   const bySequence = groupBy(letters, ({sequence}) => sequence)
   const sequences = [...bySequence.keys()]
   let problem: string | undefined
@@ -86,7 +86,7 @@ async function* readStream(origin: Origin, letters: Letter[], held: HeldMessages
   }
 }
 
-async function findMessage(letter: Letter, origin: Origin, {messages}: Read, held: HeldMessages): Promise<Found> {
+async function findMessage(letter: Letter, origin: LetterOrigin, {messages}: Read, held: HeldMessages): Promise<LetterWithMessage> {
   const message = messages.get(letter.sequence)
   if (message) return matchMessage(letter, origin, message)
   if (origin.config.retention === 'limits') return {letter, problem: GONE}
@@ -97,7 +97,7 @@ async function findMessage(letter: Letter, origin: Origin, {messages}: Read, hel
 }
 
 /** A stream that was created again uses the same sequences for other messages. */
-function matchMessage(letter: Letter, origin: Origin, message: Stored, held?: Target): Found {
+function matchMessage(letter: Letter, origin: LetterOrigin, message: StreamMessage, held?: RemovalTarget): LetterWithMessage {
   const givenUp = Date.parse(letter.given_up)
   // Mirrors and restored streams have messages that are older than the stream.
   if (Date.parse(origin.created ?? '') > givenUp) return {letter, problem: message.time > givenUp ? GONE : REPLACED}
@@ -107,10 +107,10 @@ function matchMessage(letter: Letter, origin: Origin, message: Stored, held?: Ta
 }
 
 /** Messages by their sequence, and how many of the wanted sequences were read. */
-type Read = {messages: Map<Integer, Stored>; count: number}
+type Read = {messages: Map<Integer, StreamMessage>; count: number}
 
 /** Reads some messages, beginning with the one whose sequence is at `start` in the list. */
-function readNext(origin: Origin, sequences: Integer[], start: number, warn: Warn): Promise<Read> {
+function readNext(origin: LetterOrigin, sequences: Integer[], start: number, warn: Warn): Promise<Read> {
   const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
   const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
   // Work queues allow no other consumer, and with old servers it would delete messages of an interest stream.
@@ -120,13 +120,13 @@ function readNext(origin: Origin, sequences: Integer[], start: number, warn: War
 }
 
 async function readInOneGo(
-  {api, config}: Origin,
+  {api, config}: LetterOrigin,
   sequences: Integer[],
   start: number,
   {from, to}: {from: Integer; to: Integer},
   warn: Warn,
 ): Promise<Read> {
-  const messages = new Map<Integer, Stored>()
+  const messages = new Map<Integer, StreamMessage>()
   let next = start
   let bytes = 0
   const message: Receiver['message'] = (frame, delivered) => {
@@ -146,8 +146,8 @@ async function readInOneGo(
   return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
 }
 
-async function readEach({api, config}: Origin, sequences: Integer[]): Promise<Read> {
-  const messages = new Map<Integer, Stored>()
+async function readEach({api, config}: LetterOrigin, sequences: Integer[]): Promise<Read> {
+  const messages = new Map<Integer, StreamMessage>()
   const read = async (seq: Integer) => {
     const stored = await getMessage(api, config.name, {seq})
     if (stored) messages.set(seq, toStored(...toReceived(stored)))

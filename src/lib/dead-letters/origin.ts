@@ -1,18 +1,18 @@
 import {CliError} from '../errors.ts'
-import {domainIn, ifPermitted, JetStreamApi} from '../jetstream/api.ts'
+import {readDomain, ifPermitted, JetStreamApi} from '../jetstream/api.ts'
 import {accountInfo} from '../jetstream/requirements.ts'
 import {type StreamConfig, streamInfo} from '../jetstream/streams.ts'
 import type {Letter} from './letters.ts'
 
 /** The stream with the message of a letter. */
-export type Origin = {api: JetStreamApi; config: StreamConfig; created?: string}
+export type LetterOrigin = {api: JetStreamApi; config: StreamConfig; created?: string}
 
 /** Identifies a stream among those of all domains. */
 export const streamKey = (api: JetStreamApi, name: string): string => `${api.prefix} ${name}`
 
 /** The JetStream domain that answers on an API; undefined if it has none. */
 export async function findDomain(api: JetStreamApi): Promise<string | undefined> {
-  const named = domainIn(api.prefix)
+  const named = readDomain(api.prefix)
   if (named !== undefined) return named
 
   const imported = api.isForeign ? await ifPermitted(accountInfo(api)) : undefined
@@ -26,7 +26,7 @@ export async function findDomain(api: JetStreamApi): Promise<string | undefined>
  * @param ours the domain of `api`
  * @throws CliError if that domain cannot be addressed; as streamInfo
  */
-export async function findOrigin(api: JetStreamApi, ours: string | undefined, letter: Letter): Promise<Origin> {
+export async function findOrigin(api: JetStreamApi, ours: string | undefined, letter: Letter): Promise<LetterOrigin> {
   const {stream, domain} = letter
   if (domain === undefined && ours !== undefined) throw new CliError(`on a server without a domain, not in ${ours}`)
 

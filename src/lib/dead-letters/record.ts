@@ -1,7 +1,7 @@
 import {type MessageRecord, toRecord} from '../message/record.ts'
 import {isoTime} from '../units.ts'
 import type {Letter} from './letters.ts'
-import {type Found, isStored} from './messages.ts'
+import {type LetterWithMessage, isStored} from './messages.ts'
 
 /** A dead letter with the facts about its message. */
 export type LetterSummary = Letter & {
@@ -16,7 +16,7 @@ export type LetterSummary = Letter & {
   time?: string
 }
 
-export const summaryOf = ({letter, message, problem}: Found): LetterSummary => ({
+export const toLetterSummary = ({letter, message, problem}: LetterWithMessage): LetterSummary => ({
   ...letter,
   stored: isStored(problem),
   problem,
@@ -31,7 +31,7 @@ export const summaryOf = ({letter, message, problem}: Found): LetterSummary => (
  */
 export type LetterRecord = Letter & {stored: boolean; problem?: string} & Partial<MessageRecord>
 
-export function recordOf({letter, message, problem}: Found): LetterRecord {
+export function toLetterRecord({letter, message, problem}: LetterWithMessage): LetterRecord {
   if (!message) return {...letter, stored: isStored(problem), problem}
   return {...letter, stored: true, ...toRecord(message.message, new Date(message.time))}
 }

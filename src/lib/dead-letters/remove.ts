@@ -7,7 +7,7 @@ import {deleteMessage} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
 import {type Letter, readLetters} from './letters.ts'
-import type {Origin} from './origin.ts'
+import type {LetterOrigin} from './origin.ts'
 
 const CONCURRENCY = 500
 /** How long (ms) requests may take to complete after an interrupt, so that the command can report what it did. */
@@ -23,7 +23,7 @@ export const GRACE_MS = 10_000
  */
 export async function checkAgain(
   api: JetStreamApi,
-  origins: Iterable<Origin>,
+  origins: Iterable<LetterOrigin>,
   stores: StreamInfo[],
 ): Promise<(letter: Letter) => boolean> {
   for (const origin of origins) await currentInfo(origin.api, origin)
@@ -43,10 +43,10 @@ async function currentInfo(api: JetStreamApi, {config, created}: Pick<StreamInfo
 }
 
 /** A message to delete. */
-export type Target = {api: JetStreamApi; stream: string; sequence: Integer}
+export type RemovalTarget = {api: JetStreamApi; stream: string; sequence: Integer}
 
 /** Deletes a message. Another command may have deleted it already. */
-export async function removeMessage({api, stream, sequence: seq}: Target, announcement: Announcement): Promise<void> {
+export async function removeMessage({api, stream, sequence: seq}: RemovalTarget, announcement: Announcement): Promise<void> {
   try {
     await deleteMessage(api, stream, {seq, no_erase: true}, announcement)
   } catch (error) {
@@ -76,7 +76,7 @@ export type Removed = {done: number; planned: number; error?: unknown}
  * @param error the error of an earlier step, after which nothing is deleted
  */
 export async function removeMessages(
-  targets: Target[],
+  targets: RemovalTarget[],
   announcement: Announcement,
   interrupt: AbortSignal,
   error?: unknown,

@@ -4,12 +4,12 @@ import {renderTable} from '../output/table.ts'
 import type {Letter} from './letters.ts'
 import type {LetterSummary} from './record.ts'
 
-export const reasonOf = ({cause, reason}: Letter): string =>
+export const formatReason = ({cause, reason}: Letter): string =>
   cause === 'max_deliver' ? 'delivery limit' : `terminated${reason ? `: ${reason}` : ''}`
 
 export const renderLetter = (letter: Letter, problem = ''): string => {
   const {id, stream, consumer, deliveries, given_up} = letter
-  const facts = `${reasonOf(letter)}, deliveries: ${number(deliveries)}`
+  const facts = `${formatReason(letter)}, deliveries: ${number(deliveries)}`
   return `Dead letter ${id} of ${stream} > ${consumer}, ${localTime(given_up)} (${facts})${problem && `: ${problem}`}`
 }
 
@@ -23,7 +23,7 @@ export function renderLetters(letters: LetterSummary[]): Span {
     String(letter.sequence),
     letter.subject ?? letter.problem ?? '',
     number(letter.deliveries),
-    reasonOf(letter),
+    formatReason(letter),
   ])
   return renderTable('Dead Letters', head, rows, {shorten: [2, 5, 7, 3], drop: [4, 6]})
 }

@@ -10,7 +10,7 @@ import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted} from '../output/human.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters, type Warn} from './letters.ts'
-import {type Found, isStored, readMessages} from './messages.ts'
+import {type LetterWithMessage, isStored, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
 
 /** Filters of all commands that select dead letters. */
@@ -43,10 +43,10 @@ export const idArg = sequenceArg({
   description: 'IDs of dead letters, as `nats dead-letters ls` shows them',
 })
 
-export type Selection = Given<typeof selectionFlags> & {id?: Integer[]}
+export type LetterSelection = Given<typeof selectionFlags> & {id?: Integer[]}
 
 /** An unset shell variable instead of an ID must not select everything. @throws UsageError without a filter */
-export function needSelection({id, stream, consumer, subject, expression, since, all}: Selection & {all?: boolean}) {
+export function needSelection({id, stream, consumer, subject, expression, since, all}: LetterSelection & {all?: boolean}) {
   if (all || [id, stream, consumer, subject, expression, since].some((filter) => filter !== undefined)) return
   throw new UsageError('no dead letters selected', 'pass their IDs, a filter such as --stream, or --all')
 }
@@ -57,7 +57,7 @@ export type Selected = {
   /** All dead letters. */
   all: Letter[]
   /** Returns the selected dead letters with their messages. */
-  read(): AsyncGenerator<Found>
+  read(): AsyncGenerator<LetterWithMessage>
 }
 
 /**
@@ -69,7 +69,7 @@ export type Selected = {
  * @throws UsageError for an invalid filter
  */
 export function selector(
-  {id: ids = [], stream, consumer, subject, expression, since, store}: Selection,
+  {id: ids = [], stream, consumer, subject, expression, since, store}: LetterSelection,
   decoder: Decoder | undefined,
   warn: Warn,
   {isStrict = false} = {},

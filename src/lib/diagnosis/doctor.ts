@@ -5,7 +5,7 @@ import {counted, number} from '../output/human.ts'
 import type {Servers} from '../system/servers.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import * as rules from './rules.ts'
-import {readSystem, type System, titleOf} from './system.ts'
+import {readSystem, type System, formatStreamTitle} from './system.ts'
 
 const DAY_MS = 86_400_000
 
@@ -49,7 +49,7 @@ export const CHECKS = {
       [...meta].flatMap(([domain, group]) => rules.withoutQuorum(domain ? `domain ${domain}` : 'JetStream', group)),
   ),
   streams: critical('Streams without a quorum: they neither store nor deliver messages', 'stream-check', ({streams}) =>
-    streams.flatMap((stream) => rules.withoutQuorum(titleOf(stream), stream)),
+    streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
   ),
   leader: ofStreams('leader'),
   blocked: ofStreams('blocked'),
@@ -107,7 +107,7 @@ export type CheckName = keyof typeof CHECKS
 /**
  * @throws CliError when no server returns its variables: this is not a system account (4), or none answers in time (6)
  */
-export const systemOf = (servers: Servers): Promise<System> =>
+export const readWholeSystem = (servers: Servers): Promise<System> =>
   readSystem(async (question, read) => {
     const isRequired = question.kind === 'VARZ'
     try {

@@ -1,14 +1,14 @@
 import {count, Flags} from '../flags.ts'
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import {isObject} from '../jetstream/api.ts'
-import {peersOf} from '../jetstream/cluster-info.ts'
+import {listPeers} from '../jetstream/cluster-info.ts'
 import type {ConsumerInfo} from '../jetstream/consumers.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted, duration, isTime, number, serverClock} from '../output/human.ts'
 import {quote} from '../secrets.ts'
 import {parseCount, parseDuration} from '../units.ts'
-import type {Follower, Limits, Measure, Status, Verdict} from './status.ts'
-import {checkFollowers, compare, countLimit, demand, expectCount, followerOf, merged, time} from './status.ts'
+import type {Follower, CheckLimits, Measure, CheckStatus, CheckVerdict} from './status.ts'
+import {checkFollowers, compare, countLimit, demand, expectCount, readFollower, merged, time} from './status.ts'
 
 /** Prefix of thresholds in the metadata of a stream or consumer, as in the Go client. */
 const PREFIX = 'io.nats.monitor.'
@@ -45,7 +45,7 @@ function thresholdsOf<R extends Readers>(readers: R, {metadata}: {metadata?: unk
   const saved = isObject(metadata) ? metadata : {}
   const isEnabled = SWITCH.read(String(saved[`${PREFIX}enabled`] ?? true)) !== false
   const thresholds: {[name: string]: unknown} = {}
-  const problems: Status[] = []
+  const problems: CheckStatus[] = []
   for (const [name, {wanted, read}] of Object.entries(readers)) {
     const text = isEnabled ? saved[PREFIX + name] : undefined
     thresholds[name] = given[name] ?? (text === undefined ? undefined : read(String(text)))
@@ -74,7 +74,7 @@ export const streamFlags = flagsOf(STREAM_THRESHOLDS)
 export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
 
 /** Compares a stream with the given thresholds and those in its metadata, such as `io.nats.monitor.msgs-warn`. */
-export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): Verdict {
+export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): CheckVerdict {
   const {thresholds, problems} = thresholdsOf(STREAM_THRESHOLDS, info.config, given)
   return merged([
     {statuses: problems, measures: []},
@@ -84,9 +84,9 @@ export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): V
   ])
 }
 
-function checkContent({state}: StreamInfo, thresholds: StreamThresholds): Verdict {
+function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {messages} = state
-  const subjects = integerOf(state.num_subjects)
+  const subjects = readInteger(state.num_subjects)
   const ofMessages = {warn: thresholds['msgs-warn'], critical: thresholds['msgs-critical'], isLow: true}
   const ofSubjects = {warn: thresholds['subjects-warn'], critical: thresholds['subjects-critical']}
   return {
@@ -103,19 +103,19 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): Verdic
 }
 
 /** Reports thresholds that are meant as "this many or more": they would never raise an alert on a growing stream. */
-function checkOrder({warn, critical}: Limits): Status[] {
+function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
   const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
   return [{level: 'unknown', text}]
 }
 
-function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): Verdict {
+function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {'peer-expect': expected, 'peer-lag-critical': lag, 'peer-seen-critical': silence} = thresholds
   if (!expected && !lag && !silence) return {statuses: [], measures: []}
   if (!cluster?.name) return {statuses: [demand(false, 'the stream is not clustered')], measures: []}
-  const replicas = peersOf(cluster)
+  const replicas = listPeers(cluster)
   const size = replicas.length + (cluster.leader ? 1 : 0)
-  const {statuses, lagged, inactive} = checkFollowers('replica', replicas.map(followerOf), {lag, silence})
+  const {statuses, lagged, inactive} = checkFollowers('replica', replicas.map(readFollower), {lag, silence})
   return {
     statuses: [
       ...(cluster.leader ? [] : [demand(false, 'there is no leader')]),
@@ -130,11 +130,11 @@ function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): Verdic
   }
 }
 
-function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): Verdict {
+function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {'lag-critical': lag, 'seen-critical': silence, 'min-sources': least, 'max-sources': most} = thresholds
   const own = Array.isArray(sources) ? sources : []
   const copied = mirror ? [mirror] : own
-  const {statuses, lagged, inactive} = checkFollowers('source', copied.map(followerOf), {lag, silence})
+  const {statuses, lagged, inactive} = checkFollowers('source', copied.map(readFollower), {lag, silence})
   const isWatched = Boolean(lag || silence)
   return {
     statuses: [
@@ -150,7 +150,7 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
         isLow: 'warn',
         help: 'Sources that the stream copies from',
       },
-      ...(mirror ? measureMirror(followerOf(mirror), thresholds) : []),
+      ...(mirror ? measureMirror(readFollower(mirror), thresholds) : []),
       ...(isWatched
         ? [
             {name: 'sources_lagged', value: lagged, help: 'Sources that are too many messages behind'},
@@ -190,13 +190,13 @@ export const consumerFlags = flagsOf(CONSUMER_THRESHOLDS)
 export type ConsumerThresholds = Thresholds<typeof CONSUMER_THRESHOLDS>
 
 /** Compares the state of a consumer with thresholds, like `monitorStream`. */
-export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = {}): Verdict {
+export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = {}): CheckVerdict {
   const {thresholds, problems} = thresholdsOf(CONSUMER_THRESHOLDS, info.config, given)
   const counts = COUNTS.map(([field, flag, name, title, help]) => ({
     title,
     name,
     help,
-    value: integerOf(info[field]),
+    value: readInteger(info[field]),
     critical: thresholds[flag],
   }))
   const now = serverClock(info)
@@ -226,14 +226,14 @@ const COUNTS = [
   ],
 ] as const
 
-function checkAge(what: string, last: string | undefined, now: number, critical: number | undefined): Status[] {
+function checkAge(what: string, last: string | undefined, now: number, critical: number | undefined): CheckStatus[] {
   if (!critical) return []
   if (!isTime(last)) return [demand(false, `No ${what} yet`)]
   const age = Math.max(0, now - Date.parse(last))
   return compare(age, {critical}, `Last ${what} ${duration(age)} ago`)
 }
 
-function checkPinned({config, priority_groups}: ConsumerInfo): Status[] {
+function checkPinned({config, priority_groups}: ConsumerInfo): CheckStatus[] {
   if (config.priority_policy !== 'pinned_client') return [demand(false, 'the consumer does not pin clients')]
   const groups = Array.isArray(priority_groups) ? priority_groups : []
   if (groups.length === 0) return [demand(false, 'no client is pinned')]

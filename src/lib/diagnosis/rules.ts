@@ -4,7 +4,7 @@ import type {Problem} from '../output/findings.ts'
 import {bytes, counted, duration} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {describeCertificate, describeSpace, isNear, type ServerFacts, type Space} from './servers.ts'
-import {consumerTitle, type Peer, type RaftGroup, type Stream, type System, titleOf} from './system.ts'
+import {consumerTitle, type Peer, type RaftGroup, type SystemStream, type System, formatStreamTitle} from './system.ts'
 
 // Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint` some.
 
@@ -180,8 +180,8 @@ export const laggingReplicas = ({streams}: System): Problem[] =>
   streams.flatMap((stream) => {
     const lagging = laggingPeers(stream)
     if (lagging.length === 0)
-      return problemsOfStream(stream, 'lagging-replicas').filter(({object}) => object !== titleOf(stream))
-    return lagging.map(({name, lag}) => ({object: titleOf(stream), evidence: `${name} is ${lag}`}))
+      return problemsOfStream(stream, 'lagging-replicas').filter(({object}) => object !== formatStreamTitle(stream))
+    return lagging.map(({name, lag}) => ({object: formatStreamTitle(stream), evidence: `${name} is ${lag}`}))
   })
 
 export const waitingRequests = (system: System): Problem[] =>
@@ -211,11 +211,11 @@ export function wrongFolders({servers, routes, meta}: System): Problem[] {
 }
 
 /** The problems that a check of `lint` finds in a stream and its consumers. */
-const problemsOfStream = (stream: Stream, check: StreamRule): Problem[] =>
+const problemsOfStream = (stream: SystemStream, check: StreamRule): Problem[] =>
   stream.problems
     .filter((problem) => problem.check === check)
     .map(({consumer, evidence, severity}) => ({
-      object: consumer ? consumerTitle(stream, consumer) : titleOf(stream),
+      object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),
       evidence,
       severity,
     }))

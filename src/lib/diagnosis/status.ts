@@ -1,6 +1,6 @@
 import {UsageError} from '../errors.ts'
 import {duration as durationFlag, limit, valueFlag} from '../flags.ts'
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {SourceState} from '../jetstream/streams.ts'
 import {counted, duration, number} from '../output/human.ts'
@@ -8,10 +8,10 @@ import {counted, duration, number} from '../output/human.ts'
 export type Level = 'ok' | 'warning' | 'critical' | 'unknown'
 
 /** The level of one checked value or condition, and its description. */
-export type Status = {level: Level; text: string}
+export type CheckStatus = {level: Level; text: string}
 
 /** Thresholds of a value. 0 and undefined mean none. */
-export type Limits = {
+export type CheckLimits = {
   warn?: Integer
   critical?: Integer
   /** Low values raise the alert. By default, they do if `warn` is above `critical`. */
@@ -19,7 +19,7 @@ export type Limits = {
 }
 
 /** A measured value, for graphs. */
-export type Measure = Omit<Limits, 'isLow'> & {
+export type Measure = Omit<CheckLimits, 'isLow'> & {
   /** Whether both limits are lower bounds, or only `warn`. */
   isLow?: boolean | 'warn'
   /** In the format of Prometheus: `ack_pending`. */
@@ -29,10 +29,10 @@ export type Measure = Omit<Limits, 'isLow'> & {
   help: string
 }
 
-export type Verdict = {statuses: Status[]; measures: Measure[]}
+export type CheckVerdict = {statuses: CheckStatus[]; measures: Measure[]}
 
 /** Joins the results of several checks. */
-export const merged = (verdicts: readonly Verdict[]): Verdict => ({
+export const merged = (verdicts: readonly CheckVerdict[]): CheckVerdict => ({
   statuses: verdicts.flatMap(({statuses}) => statuses),
   measures: verdicts.flatMap(({measures}) => measures),
 })
@@ -41,11 +41,11 @@ export const merged = (verdicts: readonly Verdict[]): Verdict => ({
 export const isOver = (value: Integer, limit: Integer | undefined): boolean => Boolean(limit) && value >= limit!
 
 /** Whether low values raise the alert. */
-export const isInverted = ({warn, critical, isLow}: Limits): boolean =>
+export const isInverted = ({warn, critical, isLow}: CheckLimits): boolean =>
   isLow ?? Boolean(warn && critical && warn > critical)
 
 /** Compares a value with its limits. Undefined without limits. */
-export function judge(value: Integer, limits: Limits): Level | undefined {
+export function judge(value: Integer, limits: CheckLimits): Level | undefined {
   const {warn, critical} = limits
   if (!warn && !critical) return undefined
   const isLow = isInverted(limits)
@@ -55,15 +55,15 @@ export function judge(value: Integer, limits: Limits): Level | undefined {
 }
 
 /** The status of a value; none without limits. */
-export function compare(value: Integer, limits: Limits, text: string): Status[] {
+export function compare(value: Integer, limits: CheckLimits, text: string): CheckStatus[] {
   const level = judge(value, limits)
   return level ? [{level, text}] : []
 }
 
-export const demand = (isMet: boolean, text: string): Status => ({level: isMet ? 'ok' : 'critical', text})
+export const demand = (isMet: boolean, text: string): CheckStatus => ({level: isMet ? 'ok' : 'critical', text})
 
 /** The status of a number that should be within limits; 0 is no limit. */
-export function expectCount(count: number, noun: string, min: Integer = 0, max: Integer = 0): Status {
+export function expectCount(count: number, noun: string, min: Integer = 0, max: Integer = 0): CheckStatus {
   const isMet = count >= min && (!max || count <= max)
   const limits = [...(min ? [`at least ${number(min)}`] : []), ...(max ? [`at most ${number(max)}`] : [])]
   const wanted = min === max ? ` of expected ${number(min)}` : `, expected ${limits.join(' and ')}`
@@ -92,11 +92,11 @@ export type Follower = {
  * Reads the state of a replica or source. Servers report the time since it was last seen in nanoseconds, and "never" as
  * -1, as the maximum duration of Go, or as 0 for a replica that is not current.
  */
-export function followerOf({name, lag, active, current}: PeerInfo | SourceState): Follower {
-  const silence = integerOf(active)
+export function readFollower({name, lag, active, current}: PeerInfo | SourceState): Follower {
+  const silence = readInteger(active)
   const isOutdated = current === false
   const isUnheard = silence < 0 || silence > 1e17 || (isOutdated && silence === 0)
-  return {name, lag: integerOf(lag), silence: isUnheard ? Infinity : Number(silence) / 1e6, isOutdated}
+  return {name, lag: readInteger(lag), silence: isUnheard ? Infinity : Number(silence) / 1e6, isOutdated}
 }
 
 /** Compares followers with limits. @param noun for the texts, such as `replica` */
@@ -104,7 +104,7 @@ export function checkFollowers(noun: string, followers: Follower[], limits: {lag
   const lagged = followers.filter(({lag}) => isOver(lag, limits.lag))
   const inactive = followers.filter(({silence}) => isOver(silence, limits.silence))
   const isAllWell = !followers.some(({isOutdated}) => isOutdated)
-  const describe = (wrong: Follower[], how: string, good: string, show: (follower: Follower) => string): Status[] => {
+  const describe = (wrong: Follower[], how: string, good: string, show: (follower: Follower) => string): CheckStatus[] => {
     if (wrong.length > 0) return [demand(false, `${counted(wrong.length, noun)} ${how}: ${shortList(wrong.map(show))}`)]
     return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
   }
@@ -137,7 +137,7 @@ export const alertFlags = <Name extends string, F>(name: Name, flag: (summary: s
 
 export const time = (summary: string) => durationFlag({summary})
 
-type Pair = Pick<Limits, 'warn' | 'critical'>
+type Pair = Pick<CheckLimits, 'warn' | 'critical'>
 
 /**
  * Reads the limits of a pair of flags. A default that contradicts the given flag is ignored.
@@ -145,12 +145,12 @@ type Pair = Pick<Limits, 'warn' | 'critical'>
  * @param isLow whether low values raise the alert; if undefined, the order of the limits decides
  * @throws UsageError when the alert would come before the warning
  */
-export function limitsOf<W extends string, C extends string>(
+export function readLimits<W extends string, C extends string>(
   options: {[flag in W | C]?: Integer | undefined},
   warnFlag: W,
   criticalFlag: C,
   {defaults = {}, isLow}: {defaults?: Pair; isLow?: boolean} = {isLow: false},
-): Limits {
+): CheckLimits {
   const given: Pair = {warn: options[warnFlag], critical: options[criticalFlag]}
   const isWrong = ({warn, critical}: Pair) =>
     isLow !== undefined && Boolean(warn && critical && (isLow ? warn < critical : warn > critical))
@@ -163,7 +163,7 @@ export function limitsOf<W extends string, C extends string>(
 }
 
 /** The status of a duration in milliseconds: `connected in 1.20s, more than 500ms`. */
-export function timed(text: string, milliseconds: number, limits: Limits): Status {
+export function timed(text: string, milliseconds: number, limits: CheckLimits): CheckStatus {
   const level = judge(milliseconds, limits) ?? 'ok'
   if (level === 'ok') return {level, text}
   const limit = Number(level === 'critical' ? limits.critical : limits.warn)
@@ -171,7 +171,7 @@ export function timed(text: string, milliseconds: number, limits: Limits): Statu
 }
 
 /** Measures a duration, given in milliseconds, in seconds. */
-export function seconds(name: string, milliseconds: number, {warn, critical, isLow}: Limits, help: string): Measure {
+export function seconds(name: string, milliseconds: number, {warn, critical, isLow}: CheckLimits, help: string): Measure {
   const toSeconds = (limit: Integer | undefined) => (limit ? Number(limit) / 1000 : undefined)
   const value = Number((milliseconds / 1000).toFixed(9))
   return {name, value, unit: 's', warn: toSeconds(warn), critical: toSeconds(critical), isLow, help}

@@ -1,5 +1,5 @@
 import {allInOrder} from '../concurrent.ts'
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {type ConsumerInfo, readConsumer} from '../jetstream/consumers.ts'
 import {effectOfLimits} from '../jetstream/stream-health.ts'
@@ -9,10 +9,10 @@ import type {Answer, Fault, ServerInfo} from '../system/answer.ts'
 import {conform, conformEach} from '../system/conform.ts'
 import type {Question} from '../system/servers.ts'
 import {findProblems, type StreamProblem, URGENT} from './lint/rules.ts'
-import {setupOf} from './lint/setup.ts'
+import {createLintSetup} from './lint/setup.ts'
 import {monitorConsumer, monitorStream} from './monitor.ts'
 import {GROUP, readVariables, type ServerFacts, type Space, space} from './servers.ts'
-import {type Follower, followerOf, type Status} from './status.ts'
+import {type Follower, readFollower, type CheckStatus} from './status.ts'
 
 /** After this time, a member counts as offline. Members contact their leader every second. */
 const SILENT_MS = 10_000
@@ -30,7 +30,7 @@ export type RaftGroup = {
   peers: Peer[]
 }
 
-export type Stream = RaftGroup & {
+export type SystemStream = RaftGroup & {
   name: string
   account: string
   /** The last sequence of each replica, and the time of that report, in milliseconds since the epoch. */
@@ -61,12 +61,12 @@ export type System = {
   unhealthy: {server: string; status: string; reasons: string[]}[]
   /** By JetStream domain. */
   meta: Map<string, RaftGroup>
-  streams: Stream[]
+  streams: SystemStream[]
   accounts: {name: string; storage: Space; memory: Space}[]
 }
 
 /** Asks all servers a question. Returns the servers that did not answer. */
-export type Ask = (question: Question, read: (answer: Answer) => void) => Promise<Fault[]>
+export type AskServers = (question: Question, read: (answer: Answer) => void) => Promise<Fault[]>
 
 const ROUTES = {routes: [{remote_id: '', remote_name: '', ip: ''}]}
 const HEALTH = {status: '', status_code: 0, error: '', errors: [{error: ''}]}
@@ -81,10 +81,10 @@ const USAGE = {storage: 0, memory: 0, reserved_storage: 0, reserved_memory: 0}
 const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
 
 /** Asks all questions at the same time, and keeps only the facts that the rules need. */
-export async function readSystem(ask: Ask): Promise<System> {
+export async function readSystem(ask: AskServers): Promise<System> {
   const [servers, unhealthy]: [ServerFacts[], System['unhealthy']] = [[], []]
   const [routes, gateways]: [System['routes'], System['gateways']] = [new Map(), new Map()]
-  const [streams, accounts] = [new Map<string, Stream>(), new Map<string, System['accounts'][number]>()]
+  const [streams, accounts] = [new Map<string, SystemStream>(), new Map<string, System['accounts'][number]>()]
   const [missing, ...others] = await allInOrder([
     ask({kind: 'VARZ'}, (answer) => servers.push(readVariables(answer))),
     ask({kind: 'ROUTEZ'}, ({server, data}) => {
@@ -162,12 +162,12 @@ function addMember(group: RaftGroup, name: string, {leader, cluster_size, replic
   // Without a leader, each member lists itself as well.
   group.size = cluster_size || new Set([name, ...replicas.map((peer) => peer.name)]).size
   group.peers = replicas.map((peer) => {
-    const follower = followerOf(peer)
+    const follower = readFollower(peer)
     return {...follower, lag: peer.current ? 0 : follower.lag, isOnline: !peer.offline && follower.silence < SILENT_MS}
   })
 }
 
-const emptyStream = (name: string, account: string): Stream => ({
+const emptyStream = (name: string, account: string): SystemStream => ({
   name,
   account,
   ...emptyGroup(),
@@ -181,7 +181,7 @@ const emptyStream = (name: string, account: string): Stream => ({
 /** Outside a cluster, a server leads all its groups. */
 const leads = ({name}: ServerInfo, group: typeof MEMBERSHIP) => group.name === '' || group.leader === name
 
-function addReplica(stream: Stream, server: ServerInfo, detail: typeof STREAM): void {
+function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STREAM): void {
   const {cluster, state, consumer_detail: consumers} = detail
   const isLeader = leads(server, cluster)
   addMember(stream, server.name, isLeader ? {...cluster, leader: server.name} : cluster)
@@ -191,13 +191,13 @@ function addReplica(stream: Stream, server: ServerInfo, detail: typeof STREAM): 
     const {config, state} = info
     stream.info = info
     stream.usage = {
-      subjects: Number(integerOf(state.num_subjects)),
-      messages: space(state.messages, integerOf(config.max_msgs)),
-      bytes: space(state.bytes, integerOf(config.max_bytes)),
-      consumers: space(state.consumer_count, integerOf(config.max_consumers)),
+      subjects: Number(readInteger(state.num_subjects)),
+      messages: space(state.messages, readInteger(config.max_msgs)),
+      bytes: space(state.bytes, readInteger(config.max_bytes)),
+      consumers: space(state.consumer_count, readInteger(config.max_consumers)),
       effect: effectOfLimits(config),
     }
-    stream.alerts = alertsIn(titleOf(stream), monitorStream(info).statuses)
+    stream.alerts = alertsIn(formatStreamTitle(stream), monitorStream(info).statuses)
   }
   for (const consumer of consumers) {
     const {name, cluster} = consumer
@@ -212,15 +212,15 @@ function addReplica(stream: Stream, server: ServerInfo, detail: typeof STREAM): 
   }
 }
 
-export const titleOf = ({name, account}: Stream): string => `${name} in account ${account}`
+export const formatStreamTitle = ({name, account}: SystemStream): string => `${name} in account ${account}`
 
-export const consumerTitle = (stream: Stream, consumer: string): string => `${consumer} of ${titleOf(stream)}`
+export const consumerTitle = (stream: SystemStream, consumer: string): string => `${consumer} of ${formatStreamTitle(stream)}`
 
 /** Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages. */
-const problemsOf = ({name, info, consumers}: Stream): StreamProblem[] =>
-  info && !name.startsWith('$') ? findProblems(setupOf(info, [...consumers.values()]), URGENT) : []
+const problemsOf = ({name, info, consumers}: SystemStream): StreamProblem[] =>
+  info && !name.startsWith('$') ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT) : []
 
-const alertsIn = (object: string, statuses: Status[]): Problem[] =>
+const alertsIn = (object: string, statuses: CheckStatus[]): Problem[] =>
   statuses.flatMap(({level, text}) =>
     level === 'ok' ? [] : [{object, evidence: text, severity: level === 'critical' ? level : 'warning'}],
   )

@@ -11,7 +11,7 @@ import type {Numbered, Recipient} from '../subscribe/reception.ts'
 import {conform} from '../system/conform.ts'
 import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
-import {accountOf, CLIENT, type Describe, type Description, type Facts, SEVERITIES, type Severity} from './describe.ts'
+import {getAccountName, CLIENT, type Describe, type EventDescription, type EventFacts, SEVERITIES, type EventSeverity} from './describe.ts'
 import {JETSTREAM_KINDS} from './jetstream-kinds.ts'
 import {BY_SUBJECT, SERVER_KINDS} from './server-kinds.ts'
 
@@ -30,7 +30,7 @@ export type Event = {
   timestamp: string
   time: Date
   /** Undefined for an unknown event. */
-  readonly description: Description | undefined
+  readonly description: EventDescription | undefined
 }
 
 /**
@@ -58,7 +58,7 @@ export function readEvent(subject: string, text: string, received: number): Even
 }
 
 /** Selects events by the flags of `nats events`. Events without an account or a known severity are included. */
-type Selection = {account?: string; about?: string; severity?: Severity; filter?: RegExp}
+type Selection = {account?: string; about?: string; severity?: EventSeverity; filter?: RegExp}
 
 function isWanted(event: Event, {account, about, severity, filter}: Selection): boolean {
   if (filter && !filter.test(event.text)) return false
@@ -73,7 +73,7 @@ function isWanted(event: Event, {account, about, severity, filter}: Selection): 
 function accountsIn({value}: Event): string[] {
   const model = {account: '', acc: '', name_tag: '', client: CLIENT, requestor: CLIENT, responder: CLIENT}
   const {account, client, requestor, responder, ...own} = conform(value, model)
-  const all = [own, client, requestor, responder].flatMap((one) => [one.acc, accountOf(one)])
+  const all = [own, client, requestor, responder].flatMap((one) => [one.acc, getAccountName(one)])
   return [account, ...all].filter(Boolean)
 }
 
@@ -112,7 +112,7 @@ type Form = {json?: boolean; cloudevent?: boolean; short?: boolean}
 function rendererOf({json, cloudevent, short}: Form, styles?: Styles): (event: Event) => Text {
   if (cloudevent) return (event) => toJson(toCloudEvent(event), json ? undefined : 2)
   if (json) return renderJson
-  const emphasize = (text: string, severity: Severity): Text => {
+  const emphasize = (text: string, severity: EventSeverity): Text => {
     if (!styles || severity === 'info') return text
     return severity === 'critical' ? styles.red(text) : styles.bold(text)
   }
@@ -126,7 +126,7 @@ function renderJson({value, text, type, subject, description}: Event): string {
   return /[\r\n]/.test(text) ? toJson(value) : text
 }
 
-type Emphasize = (text: string, severity: Severity) => Text
+type Emphasize = (text: string, severity: EventSeverity) => Text
 
 function renderLine(event: Event, emphasize: Emphasize): Text {
   const {label, line, severity} = event.description ?? describeUnknown(event)
@@ -140,7 +140,7 @@ function renderBlock(event: Event, emphasize: Emphasize): Text {
   return styled`${headline}${renderRecord('', [{rows: rowsOf(facts)}, ...sections])}\n`
 }
 
-function describeUnknown({type, subject, text}: Event): Description {
+function describeUnknown({type, subject, text}: Event): EventDescription {
   // `Stream Action`, for a type that ends in `stream_action`.
   const words = type.slice(type.lastIndexOf('.') + 1).split('_')
   const name = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join(' ')
@@ -148,7 +148,7 @@ function describeUnknown({type, subject, text}: Event): Description {
   return {severity: 'info', label: name || subject, line: text, title: name || 'Unknown Event', facts}
 }
 
-const rowsOf = (facts: Facts): Section['rows'] =>
+const rowsOf = (facts: EventFacts): Section['rows'] =>
   Object.entries(facts).map(([label, value]) => [label, value.length > 0 ? value : undefined])
 
 /** The time of day, and the date unless it is today. */

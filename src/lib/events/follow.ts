@@ -95,7 +95,7 @@ type SourceFlags = {[flag in 'all' | 'js-advisory' | 'js-metric' | 'srv-advisory
  *
  * @param prefix replaces `$JS.EVENT` for imported events
  */
-export function sourcesOf(flags: SourceFlags, prefix = '$JS.EVENT'): Source[] {
+export function selectSources(flags: SourceFlags, prefix = '$JS.EVENT'): Source[] {
   const chosen: Source[] = []
   if (flags.all || flags['js-advisory']) chosen.push(['Advisories', `${prefix}.ADVISORY.>`])
   if (flags.all || flags['js-metric']) chosen.push(['Metrics', `${prefix}.METRIC.>`])

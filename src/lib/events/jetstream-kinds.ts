@@ -3,7 +3,7 @@ import {isObject, tryJson} from '../jetstream/api.ts'
 import {peerState} from '../jetstream/cluster-info.ts'
 import {bytes, counted, duration, localTime, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {accountOf, CLIENT, clientFacts, type Describe, type Description, type Facts, type Severity} from './describe.ts'
+import {getAccountName, CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts, type EventSeverity} from './describe.ts'
 
 const PEER = {name: '', peer: '', current: false, offline: false, active: 0 as Integer, lag: 0 as Integer}
 
@@ -42,11 +42,11 @@ const EVENT = {
 type Event = typeof EVENT
 
 /** The part of a description that differs from other events: `more` follows the name in the line. */
-type Details = Partial<Description> & {more?: string}
+type Details = Partial<EventDescription> & {more?: string}
 
 /** Creates the description of events about a stream, a consumer or a cluster. */
 const about =
-  (severity: Severity, label: string, title: string, detailsOf: (event: Event) => Details = () => ({})): Describe =>
+  (severity: EventSeverity, label: string, title: string, detailsOf: (event: Event) => Details = () => ({})): Describe =>
   (value) => {
     const event = conform(value as unknown as Event, EVENT)
     const {stream, consumer, cluster, account} = event
@@ -60,8 +60,8 @@ const about =
 
 /** Creates the description of events about a server. */
 const aboutServer =
-  (severity: Severity, label: string, title: string, detailsOf: (event: Event) => [more: string, facts?: Facts]) =>
-  (value: object): Description => {
+  (severity: EventSeverity, label: string, title: string, detailsOf: (event: Event) => [more: string, facts?: EventFacts]) =>
+  (value: object): EventDescription => {
     const event = conform(value as Event, EVENT)
     const [more, facts] = detailsOf(event)
     const {server, cluster} = event
@@ -124,11 +124,11 @@ function errorIn(response: string) {
   return isObject(answer) && answer.error ? conform(answer.error, {code: 0, err_code: 0, description: ''}) : undefined
 }
 
-function apiAudit(value: object): Description {
+function apiAudit(value: object): EventDescription {
   const {server, subject, request, response, client} = conform(value as Event, EVENT)
   const error = errorIn(response)
   const problem = error ? `${error.description} (${error.err_code || error.code})` : ''
-  const user = accountOf(client) && `${client.user} @ ${accountOf(client)}`
+  const user = getAccountName(client) && `${client.user} @ ${getAccountName(client)}`
   return {
     severity: error && error.code >= 500 ? 'warning' : 'info',
     label: 'JS API',

@@ -1,7 +1,7 @@
 import type {Integer} from '../integers.ts'
 import {bytes, counted, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {accountOf, CLIENT, clientFacts, type Describe, type Description, type Facts} from './describe.ts'
+import {getAccountName, CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts} from './describe.ts'
 
 const SERVER = {name: '', id: '', cluster: '', ver: ''}
 const TRAFFIC = {msgs: 0 as Integer, bytes: 0 as Integer}
@@ -25,7 +25,7 @@ const EVENT = {
 }
 
 const described =
-  <Event extends object>(model: Event, describe: (event: Event) => Description): Describe =>
+  <Event extends object>(model: Event, describe: (event: Event) => EventDescription): Describe =>
   (event) =>
     describe(conform(event as unknown as Event, model))
 
@@ -36,7 +36,7 @@ const NORMAL_REASONS = new Set(['Client Closed', 'Server Shutdown', 'Internal Cl
 function nameClient(client: typeof CLIENT): string {
   const {user, id, kind, name} = client
   const leafnode = kind === 'Leafnode' ? `leafnode: ${name} ` : ''
-  return `${leafnode}${user && `user: ${user} `}cid: ${id} in account ${accountOf(client)}`
+  return `${leafnode}${user && `user: ${user} `}cid: ${id} in account ${getAccountName(client)}`
 }
 
 const traffic = ({msgs, bytes: size}: typeof TRAFFIC) => `${counted(msgs, 'message')} (${bytes(size)})`
@@ -110,7 +110,7 @@ const ofService = (
 ) =>
   described(INSTANCE, ({name, id, version, endpoints}) => {
     const listed = listEndpoints ? endpoints.map(listEndpoints) : []
-    const facts: Facts = {Service: name, Version: version, ID: id, Endpoints: listed}
+    const facts: EventFacts = {Service: name, Version: version, ID: id, Endpoints: listed}
     const line = `${name} ${version} ${id}${listed.length > 0 ? `: ${listed.join(separator)}` : ''}`
     return {severity: 'info', label, line, title: label, facts}
   })

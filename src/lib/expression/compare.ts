@@ -1,10 +1,10 @@
 import {UsageError} from '../errors.ts'
 import {parseNanoseconds} from '../units.ts'
 import {HeaderValues} from './headers.ts'
-import {compareNumbers, Decimal, isNumeric, type Numeric} from './numbers.ts'
+import {compareNumbers, ExactNumber, isNumeric, type Numeric} from './numbers.ts'
 import {compareTimes, isPartOfTime, looksLikeTime} from './times.ts'
 import {
-  type Fields,
+  type ObjectFields,
   findNumber,
   formatValue,
   isContainer,
@@ -20,7 +20,7 @@ export function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a === 'string' && typeof b === 'string') return isEqualText(a, b)
   if (isNil(a) || isNil(b)) return isNil(a) && isNil(b)
-  if (isContainer(a) && isContainer(b)) return hasEqualEntries(unwrap(a) as Fields, unwrap(b) as Fields)
+  if (isContainer(a) && isContainer(b)) return hasEqualEntries(unwrap(a) as ObjectFields, unwrap(b) as ObjectFields)
   if (a instanceof HeaderValues) return a.values.some((value) => isEqual(value, b))
   if (b instanceof HeaderValues) return isEqual(b, a)
 
@@ -39,7 +39,7 @@ function isEqualText(a: string, b: string): boolean {
   return (isSeconds(a) || isSeconds(b)) && compareDurations(a, b) === 0
 }
 
-function hasEqualEntries(a: Fields, b: Fields): boolean {
+function hasEqualEntries(a: ObjectFields, b: ObjectFields): boolean {
   const keys = Object.keys(a)
   if (Array.isArray(a) !== Array.isArray(b) || keys.length !== Object.keys(b).length) return false
   return keys.every((key) => Object.hasOwn(b, key) && isEqual(a[key], b[key]))
@@ -47,7 +47,7 @@ function hasEqualEntries(a: Fields, b: Fields): boolean {
 
 /** A constant with many digits is rounded for a double, whose digits were rounded, too. */
 function round(number: Numeric, value: unknown, other: unknown): Numeric {
-  return value instanceof Decimal && typeof other === 'number' && !Number.isInteger(other) ? Number(value) : number
+  return value instanceof ExactNumber && typeof other === 'number' && !Number.isInteger(other) ? Number(value) : number
 }
 
 /**

@@ -2,7 +2,7 @@ import {FUNCTIONS} from './functions.ts'
 import {negate} from './numbers.ts'
 import {isBetween, OPERATORS, search, toRegExp} from './operators.ts'
 import type {Presence, Tree} from './parse.ts'
-import {type Fields, isContainer, isNil, listEntries, readField, toNumber, toText} from './values.ts'
+import {type ObjectFields, isContainer, isNil, listEntries, readField, toNumber, toText} from './values.ts'
 
 /** The key under which a scope says how its objects are printed, if that differs from their value for filters. */
 export const PRINTED = Symbol('printed')
@@ -42,7 +42,7 @@ export function compileTree(tree: Tree): Evaluate {
 
 function compileName({name, fallback}: Tree & {type: 'name'}): Evaluate {
   if (name === '#') return (_, entry) => entry
-  return (scope) => (scope as Fields)[name] ?? fallback
+  return (scope) => (scope as ObjectFields)[name] ?? fallback
 }
 
 function compileList(trees: Tree[]): Evaluate {

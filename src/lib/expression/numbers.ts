@@ -1,7 +1,7 @@
 import {type Integer, isInteger, parseInteger, toInteger} from '../integers.ts'
 
 /** A number with a fraction and more digits than a double has. */
-export class Decimal {
+export class ExactNumber {
   private readonly text: string
 
   constructor(text: string) {
@@ -17,7 +17,7 @@ export class Decimal {
   }
 }
 
-export type Numeric = Integer | Decimal
+export type Numeric = Integer | ExactNumber
 
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d{1,3})?$/i
 /** A double has every number with this many digits. */
@@ -33,7 +33,7 @@ export function parseNumber(text: string): Numeric | undefined {
   if (!NUMBER.test(text)) return NOT_FINITE.get(text)
   const double = Number(text)
   if (text.length <= DOUBLE_DIGITS || text.length > MAX_DIGITS || String(double) === text) return double
-  return parseInteger(text) ?? new Decimal(text)
+  return parseInteger(text) ?? new ExactNumber(text)
 }
 
 /** Reads a number of an expression: `1_000`, `0xff`, `1.5e3`. */
@@ -44,7 +44,7 @@ export function parseLiteral(text: string): Numeric {
 }
 
 export const isNumeric = (value: unknown): value is Numeric =>
-  typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
+  typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber
 
 /** A finite number as `digits * 10 ** exponent`. A double counts as it is printed, not by its bits. */
 function split(value: Numeric): {digits: bigint; exponent: number} {
@@ -147,7 +147,7 @@ export const remainder = arithmetic({
 export const power = arithmetic({withDoubles: (a, b) => a ** b, withBigInts: (a, b) => (b >= 0n ? a ** b : undefined)})
 
 export function negate(value: Numeric): Numeric {
-  if (!(value instanceof Decimal)) return -value
+  if (!(value instanceof ExactNumber)) return -value
   const text = String(value)
-  return new Decimal(text.startsWith('-') ? text.slice(1) : `-${text.replace(/^\+/, '')}`)
+  return new ExactNumber(text.startsWith('-') ? text.slice(1) : `-${text.replace(/^\+/, '')}`)
 }

@@ -1,4 +1,4 @@
-import {nanosecondsOf} from '../units.ts'
+import {parseNanoTime} from '../units.ts'
 
 const TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/
 const ZONE = /(?:Z|[+-]\d\d:?\d\d)$/
@@ -22,7 +22,7 @@ function addZone(text: string): string {
 
 /** Nanoseconds since the epoch; undefined if the value is no time. */
 export function parseInstant(value: unknown): bigint | undefined {
-  return typeof value === 'string' && looksLikeTime(value) ? nanosecondsOf(addZone(value)) : undefined
+  return typeof value === 'string' && looksLikeTime(value) ? parseNanoTime(addZone(value)) : undefined
 }
 
 /** Compares texts that look like times, whatever their zones and numbers of digits. NaN if one is invalid. */

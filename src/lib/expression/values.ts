@@ -1,15 +1,15 @@
 import {UsageError} from '../errors.ts'
 import {toJson} from '../json.ts'
 import {HeaderFields, HeaderValues} from './headers.ts'
-import {Decimal, isNumeric, type Numeric, parseNumber} from './numbers.ts'
+import {ExactNumber, isNumeric, type Numeric, parseNumber} from './numbers.ts'
 
-export type Fields = {[name: string]: unknown}
+export type ObjectFields = {[name: string]: unknown}
 
 export const isNil = (value: unknown): value is null | undefined => value === undefined || value === null
 
 /** Whether a value is a list or an object. */
 export const isContainer = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !(value instanceof Decimal)
+  typeof value === 'object' && value !== null && !(value instanceof ExactNumber)
 
 /** Converts headers to the list or object that JSON has. */
 export const unwrap = (value: unknown): unknown =>
@@ -23,7 +23,7 @@ export function readField(from: unknown, key: unknown): unknown {
 
   const list = from instanceof HeaderValues ? from.values : from
   if (Array.isArray(list)) return typeof key === 'number' ? list.at(key) : undefined
-  return Object.hasOwn(from, name) ? (from as Fields)[name] : undefined
+  return Object.hasOwn(from, name) ? (from as ObjectFields)[name] : undefined
 }
 
 /** The items of a list, or the values of an object. @throws UsageError for other values than nil */

@@ -27,7 +27,7 @@ export type RefusedRequest = {api: JetStreamApi; subject: string; payload?: obje
 const refused = new WeakMap<ApiError, RefusedRequest>()
 
 /** The request that caused an error of `JetStreamApi.request`. */
-export const requestOf = (error: ApiError): RefusedRequest | undefined => refused.get(error)
+export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined => refused.get(error)
 
 /** An object as the server sent it, including fields that are unknown here. */
 export type Json = {[field: string]: unknown}
@@ -159,9 +159,9 @@ async function sendRepeatedly(send: (timeout: number) => Promise<Msg>, timeout: 
 }
 
 /** The domain in the prefix of an API; undefined without one. */
-export const domainIn = (prefix: string): string | undefined => /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
+export const readDomain = (prefix: string): string | undefined => /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
 
-export function apiOver(connection: NatsConnection, settings: Settings): JetStreamApi {
+export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
   return new JetStreamApi(connection, {domain: domain?.value, prefix: prefix?.value, timeout: timeout.value})
 }

@@ -3,9 +3,9 @@ import type {Span} from '../output/gate.ts'
 import {number} from '../output/human.ts'
 import {renderTable} from '../output/table.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ClusterInfo, type Group, peersOf, stepDown} from './cluster-info.ts'
+import {type ClusterInfo, type RaftGroup, listPeers, stepDown} from './cluster-info.ts'
 
-export type Member = {name: string; cluster?: ClusterInfo | null}
+export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
 /** Moves the leader of `name` to another server. */
 type Move = {name: string; from: string; to: string}
 /** The number of leaders per server of a cluster, and the moves that distribute them evenly, by server. */
@@ -15,8 +15,8 @@ export type LeaderPlan = {cluster: string; leaders: Map<string, number>; target:
  * Plans how to distribute leaders evenly across the servers of each cluster. A leader is only moved to a healthy
  * replica on a server with at least two leaders fewer, so that a balanced cluster has no moves.
  */
-export function planBalance(members: Member[]): LeaderPlan[] {
-  const clusters = new Map<string, Member[]>()
+export function planBalance(members: BalanceMember[]): LeaderPlan[] {
+  const clusters = new Map<string, BalanceMember[]>()
   for (const member of members) {
     const name = member.cluster?.name
     if (name && member.cluster?.leader) clusters.set(name, [...(clusters.get(name) ?? []), member])
@@ -24,10 +24,10 @@ export function planBalance(members: Member[]): LeaderPlan[] {
   return [...clusters].map(([cluster, list]) => planCluster(cluster, list))
 }
 
-function planCluster(cluster: string, members: Member[]): LeaderPlan {
+function planCluster(cluster: string, members: BalanceMember[]): LeaderPlan {
   const counts = new Map<string, number>()
   for (const {cluster: info} of members)
-    for (const name of [info!.leader!, ...peersOf(info).map((peer) => peer.name)]) counts.set(name, 0)
+    for (const name of [info!.leader!, ...listPeers(info).map((peer) => peer.name)]) counts.set(name, 0)
   const add = (server: string, change: number) => counts.set(server, counts.get(server)! + change)
   for (const {cluster: info} of members) add(info!.leader!, 1)
   const leaders = new Map(counts)
@@ -44,12 +44,12 @@ function planCluster(cluster: string, members: Member[]): LeaderPlan {
   return {cluster, leaders, target: Math.ceil(members.length / counts.size), moves}
 }
 
-function bestMove(unmoved: Map<string, Member>, counts: Map<string, number>): Move | undefined {
+function bestMove(unmoved: Map<string, BalanceMember>, counts: Map<string, number>): Move | undefined {
   let best: Move | undefined
   let bestGain = 1
   for (const {name, cluster} of unmoved.values()) {
     const from = cluster!.leader!
-    for (const {name: to, offline, current} of peersOf(cluster)) {
+    for (const {name: to, offline, current} of listPeers(cluster)) {
       const gain = counts.get(from)! - counts.get(to)!
       if (offline || current === false || gain <= bestGain) continue
       best = {name, from, to}
@@ -64,9 +64,9 @@ export type Balance = {balanced: Move[]; failed: (Move & {error: string})[]}
 /** Distributes leaders evenly across the servers of each cluster. @throws CliError if none is clustered */
 export async function balance(
   api: JetStreamApi,
-  members: Member[],
+  members: BalanceMember[],
   kind: 'stream' | 'consumer',
-  groupOf: (name: string) => Group,
+  groupOf: (name: string) => RaftGroup,
   {notice, warn}: {notice: (text: string) => void; warn: (text: string) => void},
 ): Promise<Balance> {
   if (members.length > 0 && members.every(({cluster}) => !cluster?.name))

@@ -23,7 +23,7 @@ export type ClusterInfo = Json & {
   replicas?: PeerInfo[] | null
 }
 
-export const peersOf = (cluster?: ClusterInfo | null): PeerInfo[] =>
+export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
   (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter((peer) => typeof peer?.name === 'string')
 
 /**
@@ -39,7 +39,7 @@ export function clusterRows(cluster: ClusterInfo | null | undefined, group: stri
     ['Name', cluster.name],
     [group, cluster.raft_group || undefined],
     ['Leader', cluster.leader ? `${cluster.leader}${since}` : 'none'],
-    ...peersOf(cluster).map((peer): Row => ['Replica', peerState(peer)]),
+    ...listPeers(cluster).map((peer): Row => ['Replica', peerState(peer)]),
   ]
 }
 
@@ -61,7 +61,7 @@ const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 export function peerNames(cluster: ClusterInfo | null | undefined): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
-  const peers = peersOf(cluster).map(({name, current, offline}) => `${name}${offline || current === false ? '!' : ''}`)
+  const peers = listPeers(cluster).map(({name, current, offline}) => `${name}${offline || current === false ? '!' : ''}`)
   return `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
 }
 
@@ -73,7 +73,7 @@ const RECENTLY = 2e9
 /** Describes replicas that are offline or behind: `has an offline replica: …`. */
 export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
   if (!cluster?.name) return []
-  return peersOf(cluster).flatMap((peer) => {
+  return listPeers(cluster).flatMap((peer) => {
     const {name, current, offline, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
     if (offline) return [`has an offline replica: ${name}, ${seen(peer)}`]
@@ -88,7 +88,7 @@ export const leaderWarning = (cluster: ClusterInfo | null | undefined): string |
   cluster?.name && !cluster.leader ? 'has no leader: nothing can be read or written' : undefined
 
 /** A replicated stream or consumer, or the meta group. */
-export type Group = {
+export type RaftGroup = {
   /** `stream "ORDERS"` */
   title: string
   /** Describes the request to step down; `size` is the number of servers. */
@@ -116,13 +116,13 @@ const RESPONSE_MS = 1000
  */
 export async function stepDown(
   api: JetStreamApi,
-  group: Group,
+  group: RaftGroup,
   options: {preferred?: string; flag?: string; placement?: Placement; notice: (text: string) => void},
 ): Promise<string> {
   const {preferred, flag = '--preferred', placement = {}, notice} = options
   if (preferred) await checkFeatures(api, [{what: flag, version: '2.11.0'}])
   const cluster = await group.cluster()
-  const peers = peersOf(cluster)
+  const peers = listPeers(cluster)
   if (!cluster || peers.length === 0) throw new CliError(`${group.title} is not clustered`)
   const old = cluster.leader
 

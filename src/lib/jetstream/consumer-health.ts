@@ -2,7 +2,7 @@ import {describeError} from '../errors.ts'
 import {largest} from '../integers.ts'
 import {counted, isTime, localTime, number, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOf} from './consumers.ts'
+import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOfStreams} from './consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
 import type {StreamInfo} from './streams.ts'
 
@@ -27,7 +27,7 @@ export const consumerWarnings = (info: ConsumerInfo): string[] =>
  * server that does not respond is the last problem.
  */
 export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): Promise<string[]> {
-  const {listings, failure} = await listConsumersOf(api, streams)
+  const {listings, failure} = await listConsumersOfStreams(api, streams)
   const warnings = listings.flatMap((listing) => [
     ...listing.items.flatMap(consumerWarnings),
     ...describeMissingConsumers(listing.stream, listing),

@@ -2,7 +2,7 @@ import {mapConcurrently} from '../concurrent.ts'
 import {isDenied} from '../errors.ts'
 import type {Integer} from '../integers.ts'
 import {isNotFound, isObject, type JetStreamApi, type Json} from './api.ts'
-import type {ClusterInfo, Group} from './cluster-info.ts'
+import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
@@ -41,7 +41,7 @@ export async function consumerInfoIfPermitted(api: JetStreamApi, stream: string,
   }
 }
 
-export const consumerGroup = (api: JetStreamApi, stream: string, name: string): Group => ({
+export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
   title: `consumer "${stream}" > "${name}"`,
   requesting: (leader, size) => `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
   subject: `CONSUMER.LEADER.STEPDOWN.${stream}.${name}`,
@@ -85,7 +85,7 @@ const CONCURRENCY = 16
  * @returns also the names of the streams whose consumers the user may not list (`denied`), and the first other error
  *   (`failure`), after which the remaining streams are omitted
  */
-export async function listConsumersOf(api: JetStreamApi, streams: StreamInfo[]) {
+export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamInfo[]) {
   const denied: string[] = []
   let failure: Error | undefined
   const used = streams.filter(({state}) => state.consumer_count > 0)

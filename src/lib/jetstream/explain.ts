@@ -1,5 +1,5 @@
 import {nearest} from '../flag-words.ts'
-import {ApiError, type JetStreamApi, requestOf} from './api.ts'
+import {ApiError, type JetStreamApi, findRefusedRequest} from './api.ts'
 import {streamNames} from './streams.ts'
 
 const CONSUMER_NOT_FOUND = 10014
@@ -19,7 +19,7 @@ const TIMEOUT_MS = 1000
  */
 export async function explain(error: unknown): Promise<void> {
   if (!(error instanceof ApiError)) return
-  const request = requestOf(error)
+  const request = findRefusedRequest(error)
   if (!request) return
   const {api, subject, payload} = request
   const [, stream = '', consumer = ''] = NAMES.exec(subject) ?? []

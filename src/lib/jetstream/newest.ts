@@ -6,7 +6,7 @@ import {toReceived} from './read/direct-message.ts'
 import {getMessage} from './read/get.ts'
 import type {Start} from './read/position.ts'
 import {readSlice} from './read/reader.ts'
-import {endOf, type ReadContext, retryRead, type Slice} from './read/slice.ts'
+import {getLastSequence, type ReadContext, retryRead, type Slice} from './read/slice.ts'
 import {currentEnd} from './read/start.ts'
 import {subjectPages} from './streams.ts'
 
@@ -65,7 +65,7 @@ export async function readNewest(
     const sequence = plus(greatest(position, end === 'pending' ? 0 : end), 1)
     const before = count
     if (end !== 'pending') end = await insist(presentEnd)
-    if (endOf(end) < sequence) return
+    if (getLastSequence(end) < sequence) return
     if (round === ROUNDS) break
     await read({sequence}, end, true)
     if (end === 'pending' && count === before) return
@@ -115,6 +115,6 @@ export async function followNewest(
   })
   if (end !== 0) await readSlice(api, {...source, start: {lastPerSubject: true}, end}, inner, context)
   if (context.interrupt?.aborted) return
-  const last = end === 'pending' ? position : greatest(position, endOf(end))
+  const last = end === 'pending' ? position : greatest(position, getLastSequence(end))
   await readSlice(api, {...source, start: {sequence: plus(last, 1)}}, receiver, {...context, resumes: true})
 }

@@ -118,5 +118,5 @@ export async function accountInfo(api: JetStreamApi): Promise<AccountInfo> {
 }
 
 /** The tiers of an account by name, which is the number of replicas: `R1`, `R3`. */
-export const tiersOf = ({tiers}: AccountInfo): [string, Usage][] =>
+export const listTiers = ({tiers}: AccountInfo): [string, Usage][] =>
   Object.entries(isObject(tiers) ? tiers : {}).filter(([, usage]) => isObject(usage)) as [string, Usage][]

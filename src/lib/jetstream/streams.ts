@@ -1,7 +1,7 @@
 import {CliError} from '../errors.ts'
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import {explainFailure, ifPermitted, isObject, type JetStreamApi, type Json} from './api.ts'
-import type {ClusterInfo, Group} from './cluster-info.ts'
+import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
@@ -116,7 +116,7 @@ export const isNamed = (value: unknown): value is Json & {name: string} =>
   isObject(value) && typeof value.name === 'string'
 
 function readState(state: Json): StreamState {
-  const count = (key: string) => integerOf(state[key])
+  const count = (key: string) => readInteger(state[key])
   const counters = {messages: count('messages'), bytes: count('bytes'), consumer_count: Number(count('consumer_count'))}
   return {...state, ...counters, first_seq: count('first_seq'), last_seq: count('last_seq')}
 }
@@ -146,7 +146,7 @@ export async function checkExists(api: JetStreamApi, name: string): Promise<void
   await ifPermitted(api.request(`STREAM.INFO.${name}`))
 }
 
-export const streamGroup = (api: JetStreamApi, name: string): Group => ({
+export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
   title: `stream "${name}"`,
   requesting: (leader, size) =>
     `Requesting leader step down of "${leader}" for stream "${name}" in a ${size} peer cluster group`,
@@ -181,7 +181,7 @@ export async function streamSubjects(api: JetStreamApi, name: string, filter = '
   const {items} = await collectPages<Subject>(async (offset) => {
     const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {offset, subjects_filter: filter})
     const subjects = isObject(state) && isObject(state.subjects) ? state.subjects : {}
-    const list = Object.entries(subjects).map(([name, messages]) => ({name, messages: integerOf(messages)}))
+    const list = Object.entries(subjects).map(([name, messages]) => ({name, messages: readInteger(messages)}))
     return {total, limit, offset, subjects: list}
   }, 'subjects')
   return items
@@ -192,7 +192,7 @@ export async function* subjectPages(api: JetStreamApi, name: string, filter: str
   let before = 0
   for (let offset = 0; ; ) {
     const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {offset, subjects_filter: filter})
-    const count = Number(integerOf(total))
+    const count = Number(readInteger(total))
     const subjects = isObject(state) && isObject(state.subjects) ? Object.keys(state.subjects) : []
     if (count < before) {
       // Subjects are sorted. After deletions, others may have moved to a page that was read already.
@@ -202,7 +202,7 @@ export async function* subjectPages(api: JetStreamApi, name: string, filter: str
     }
     before = count
     if (subjects.length > 0) yield subjects
-    offset += Number(integerOf(limit)) || subjects.length
+    offset += Number(readInteger(limit)) || subjects.length
     if (subjects.length === 0 || offset >= count) return
   }
 }

@@ -13,7 +13,7 @@ import {
 import {ApiError} from '../jetstream/api.ts'
 import {applyBucketOptions} from '../jetstream/bucket/config.ts'
 import {bucketFlags, newBucketFlags} from '../jetstream/bucket/flags.ts'
-import {bucketOf, checkBucket, KV, streamOf} from '../jetstream/bucket/kind.ts'
+import {toBucketName, checkBucket, KV, toStreamName} from '../jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../jetstream/bucket/render.ts'
 import {ifPositive, limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
 import {defaultWindow, newStream} from '../jetstream/config/stream-fields.ts'
@@ -63,7 +63,7 @@ type Options = Given<typeof addFlags & typeof editFlags>
 const subjectsOf = (bucket: string) => `$KV.${bucket}.>`
 
 /** Accepts the name of the stream of a bucket, too. */
-const bucketName = (text: string) => checkBucket(bucketOf(KV, text) ?? text)
+const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
 
 /**
  * The configuration of a new bucket (ADR-8).
@@ -74,7 +74,7 @@ export function newKvConfig(bucket: string, options: Options): StreamConfig {
   const {mirror, 'mirror-domain': domain} = options
   if (domain !== undefined && mirror === undefined) throw new UsageError('--mirror-domain needs --mirror')
   const base: StreamConfig = {
-    ...newStream(streamOf(KV, bucket)),
+    ...newStream(toStreamName(KV, bucket)),
     max_msgs_per_subject: 1,
     discard: 'new',
     deny_delete: true,
@@ -98,7 +98,7 @@ export function changeKvConfig(before: StreamConfig, bucket: string, options: Op
     : before
   const config = applyBucketOptions(base, options, {
     mirror: (name: string): StreamSource => ({
-      name: streamOf(KV, bucketName(name)),
+      name: toStreamName(KV, bucketName(name)),
       ...(domain === undefined ? {} : {external: {api: `$JS.${domain}.API`}}),
     }),
     sources: (names: string[]) => addSources(base, bucket, names),
@@ -116,7 +116,7 @@ function addSources({mirror, sources}: StreamConfig, bucket: string, names: stri
     )
   const all = [...(sources ?? [])]
   for (const source of names.map(bucketName)) {
-    const stream = streamOf(KV, source)
+    const stream = toStreamName(KV, source)
     if (all.some(({name, external}) => name === stream && !external)) continue
     all.push({name: stream, subject_transforms: [{src: subjectsOf(source), dest: subjectsOf(bucket)}]})
   }
@@ -150,7 +150,7 @@ export function renderKvInfo(info: StreamInfo): string {
 function configuration({config, state}: StreamInfo): Row[] {
   const {republish} = config
   return [
-    ['Bucket Name', bucketOf(KV, config.name)],
+    ['Bucket Name', toBucketName(KV, config.name)],
     ['History Kept', number(config.max_msgs_per_subject ?? 1)],
     ['Values Stored', number(state.messages)],
     ['Compressed', String((config.compression ?? 'none') !== 'none')],
@@ -175,7 +175,7 @@ function configuration({config, state}: StreamInfo): Row[] {
 function originRows(label: string, {name, external}: StreamSource, state: SourceState | null | undefined): Row[] {
   const {lag = 0, active, error} = state ?? {}
   return [
-    [label, bucketOf(KV, name) ?? name],
+    [label, toBucketName(KV, name) ?? name],
     ['External API', external?.api || undefined],
     ['Last Seen', ifPositive(active, span) ?? 'never'],
     ['Lag', number(lag)],

@@ -10,7 +10,7 @@ import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {purgeStream} from '../jetstream/loss/requests.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {exportBucket} from './export.ts'
-import {Import} from './import.ts'
+import {BucketImport} from './import.ts'
 
 /**
  * Renames the keys of a former mirror, which are stored under the name of the origin. They are stored again as keys of
@@ -36,7 +36,7 @@ export async function adoptKeys(
     await exportBucket(mirrored, {keys: [], history, file, warn, interrupt: signal})
     // Values written since it stopped mirroring are newer than the mirrored ones.
     const options = {fromLine: 1, skipExisting: !history, signal, warn}
-    const {stored} = await new Import(own, options).importAll((ended) => addAbortSignal(ended, createReadStream(file)))
+    const {stored} = await new BucketImport(own, options).importAll((ended) => addAbortSignal(ended, createReadStream(file)))
     const removed = await purgeStream(api, stream, {filter: `${prefix}>`}, announcement)
     rmSync(file)
     return {stored, removed}

@@ -6,14 +6,14 @@ import type {OutputStream} from '../output/stream.ts'
 import {KeyIndex, type ScanOptions, scanKeys} from './scan.ts'
 
 /** A key that is missing from a bucket or has different values, with its revisions in both. */
-export type Difference = {
+export type KeyDifference = {
   key: string
   difference: 'only_first' | 'only_second' | 'value'
   revisions: [Integer | null, Integer | null]
 }
 
-type DiffOptions = Omit<ScanOptions, 'headersOnly'> & {output: OutputStream; report(difference: Difference): void}
-export type DiffCounts = {equal: number} & Record<Difference['difference'], number>
+type DiffOptions = Omit<ScanOptions, 'headersOnly'> & {output: OutputStream; report(difference: KeyDifference): void}
+export type DiffCounts = {equal: number} & Record<KeyDifference['difference'], number>
 
 /**
  * Compares the values of two buckets and reports the differences to `report`, which writes them to `output`. A key that
@@ -27,7 +27,7 @@ export type DiffCounts = {equal: number} & Record<Difference['difference'], numb
  */
 export async function diffBuckets(first: Bucket, second: Bucket, {output, report, ...options}: DiffOptions) {
   const counts = {equal: 0, only_first: 0, only_second: 0, value: 0}
-  const differs = (difference: Difference['difference'], key: Buffer, ...revisions: Difference['revisions']) => {
+  const differs = (difference: KeyDifference['difference'], key: Buffer, ...revisions: KeyDifference['revisions']) => {
     counts[difference]++
     report({key: key.toString(), difference, revisions})
   }

@@ -2,7 +2,7 @@ import {isUtf8} from 'node:buffer'
 import {UsageError} from '../errors.ts'
 import {Args, mayBeEmpty, nanoseconds} from '../flags.ts'
 import type {Integer} from '../integers.ts'
-import {type Bucket, type Operation, operationOf} from '../jetstream/bucket/keys.ts'
+import {type Bucket, type KeyOperation, readOperation} from '../jetstream/bucket/keys.ts'
 import {parseJson, toJson} from '../json.ts'
 import {decodeHeaders, type HeaderList, omittedSize} from '../message/headers.ts'
 import {encodeHeaderMembers} from '../message/record.ts'
@@ -75,7 +75,7 @@ export type Entry = {
   bucket: string
   key: string
   revision: Integer
-  operation: Operation
+  operation: KeyOperation
   /** Why the server wrote a marker: `MaxAge` for an expired value, `Purge`, `Remove` (ADR-43). */
   marker?: string
   /** In milliseconds since the epoch, with fractions. */
@@ -92,7 +92,7 @@ export function frameEntry(bucket: Bucket, frame: Frame, {sequence, time}: Deliv
   if (key === undefined) return undefined
   const headers = frame.headersStart === frame.start ? undefined : decodeHeaders(frame.headers)
   const value = frame.body
-  return {bucket: bucket.name, key, revision: sequence, ...operationOf(headers), created: time, value, headers}
+  return {bucket: bucket.name, key, revision: sequence, ...readOperation(headers), created: time, value, headers}
 }
 
 /** Whether a message is a value, and not the marker of a deleted or expired key. */
@@ -101,7 +101,7 @@ export function isValue(frame: Frame): boolean {
   // Decoding all headers takes much longer.
   for (let i = headersStart; i < start; i++)
     if (chunk[i] === LF && (hasBytes(chunk, i + 1, OPERATION) || hasBytes(chunk, i + 1, REASON)))
-      return operationOf(decodeHeaders(frame.headers)).operation === 'PUT'
+      return readOperation(decodeHeaders(frame.headers)).operation === 'PUT'
   return true
 }
 
@@ -135,7 +135,7 @@ export type EntryRecord = {
   bucket: string
   key: string
   revision: Integer
-  operation: Operation
+  operation: KeyOperation
   marker?: string
   created: string
   /** The value: as text if it is valid UTF-8, otherwise as base64. */

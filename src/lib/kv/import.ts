@@ -2,8 +2,8 @@ import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../errors.ts'
 import {type Integer, smallest} from '../integers.ts'
 import {ApiError, ifPermitted} from '../jetstream/api.ts'
-import {type Bucket, operationOf} from '../jetstream/bucket/keys.ts'
-import {Condition} from '../jetstream/publish/in-flight.ts'
+import {type Bucket, readOperation} from '../jetstream/bucket/keys.ts'
+import {PublishCondition} from '../jetstream/publish/in-flight.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
@@ -13,7 +13,7 @@ import type {Outgoing} from '../message/outgoing.ts'
 import {counted, number} from '../output/human.ts'
 import {quote} from '../secrets.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {countedEntries, headersOf, isBlank, type NewEntry, readInput, readLine} from './record.ts'
+import {countedEntries, createEntryHeaders, isBlank, type NewEntry, readInput, readLine} from './record.ts'
 import {KeyIndex, scanKeys} from './scan.ts'
 import {revisionHeader} from './write.ts'
 
@@ -47,14 +47,14 @@ type Pending = Outgoing & {key: string; line: number; isRetry?: boolean}
  * Messages have IDs: after a reconnect or a new leader they are sent again, but stored once. That may change their
  * order, so only one entry of each key is in flight.
  */
-export class Import {
+export class BucketImport {
   stored = 0
   skipped = 0
   refused = 0
   private readonly bucket: Bucket
   private readonly options: ImportOptions
   private readonly publisher: StreamPublisher<Pending>
-  private readonly condition = new Condition()
+  private readonly condition = new PublishCondition()
   private readonly run = nuid.next()
   /** The keys of entries in flight, by their lines in ascending order. */
   private readonly pending = new Map<number, string>()
@@ -135,7 +135,7 @@ export class Import {
   private sendEntry(entry: NewEntry): void {
     const {bucket, line} = this
     const {key, value: data} = entry
-    const headers = headersOf(entry)
+    const headers = createEntryHeaders(entry)
     if (this.options.skipExisting) headers.unshift(revisionHeader(0))
     const withId: HeaderList = [...headers, [ID, `${this.run}.${line}`]]
     // The size limit of a bucket includes headers. Without the ID, the import stops at this line if the connection is
@@ -174,7 +174,7 @@ export class Import {
     try {
       const hasValue = entry.isRetry || (await this.existing.hasAfterConflict(entry.key))
       const last = hasValue ? undefined : await getMessage(api, stream, {last_by_subj: this.bucket.subject(entry.key)})
-      if (last && operationOf(toMessage(last).headers).operation !== 'PUT') {
+      if (last && readOperation(toMessage(last).headers).operation !== 'PUT') {
         await this.sendAgain(entry, last.seq)
       } else {
         this.skipped++

@@ -24,7 +24,7 @@ export const currentValue = async (bucket: Bucket, key: string, revision: Intege
  *
  * @throws as Bucket.open and currentValue
  */
-export async function shownValueOf(
+export async function readShownValue(
   api: JetStreamApi,
   name: string,
   key: string,

@@ -2,7 +2,7 @@ import {isUtf8} from 'node:buffer'
 import type {DecodedCheck} from '../bodies/edited.ts'
 import {toUtf8} from '../decode-text.ts'
 import {CliError, ExitCode} from '../errors.ts'
-import {type Bucket, type Operation, operationHeaders} from '../jetstream/bucket/keys.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
 import {parseJson} from '../json.ts'
 import {parseObject, readBody, readHeaders} from '../message/decode-record.ts'
 import type {HeaderList} from '../message/headers.ts'
@@ -11,7 +11,7 @@ import {checkSubject} from '../message/subject.ts'
 import {number} from '../output/human.ts'
 import {isKept} from './entry.ts'
 
-export type NewEntry = {key: string; operation: Operation; value: Buffer; headers: HeaderList}
+export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
 
 /**
  * Reads a line of an export, or of another program: `key` and `value` are enough. Keys that only other clients can
@@ -31,7 +31,7 @@ export function readEntry(line: string): NewEntry {
   return {key, operation, value: readBody('value', value, encoding), headers: kept}
 }
 
-export const headersOf = ({operation, headers}: NewEntry): HeaderList => [...operationHeaders(operation), ...headers]
+export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [...operationHeaders(operation), ...headers]
 
 /**
  * The lines of an input in UTF-8. In a JSON array, each object counts as a line.

@@ -1,8 +1,8 @@
 import {CliError, ExitCode} from '../errors.ts'
 import {type Integer, plus} from '../integers.ts'
 import {ApiError, isWrongSequence} from '../jetstream/api.ts'
-import {type Bucket, type Operation, operationHeaders} from '../jetstream/bucket/keys.ts'
-import {bucketOf, KV, purgeSubjects} from '../jetstream/bucket/kind.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
+import {toBucketName, KV, purgeSubjects} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../jetstream/publish/one.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
@@ -99,7 +99,7 @@ export function purgeKey(
 async function write(
   bucket: Bucket,
   key: string,
-  operation: Operation,
+  operation: KeyOperation,
   data: Uint8Array = EMPTY,
   {expected, ttl, headers: given = []}: WriteOptions = {},
 ): Promise<Integer> {
@@ -159,7 +159,7 @@ export async function purgeMatching(bucket: Bucket, pattern: string, announcemen
 export function refuseMirror({info, name}: Bucket): void {
   const mirror = info?.config.mirror
   if (!mirror) return
-  const origin = bucketOf(KV, mirror.name) ?? mirror.name
+  const origin = toBucketName(KV, mirror.name) ?? mirror.name
   const where = mirror.external?.api ? ` (API ${mirror.external.api})` : ''
   throw new CliError(`bucket ${name} is a mirror: what it copies is removed at its origin, bucket ${origin}${where}`)
 }

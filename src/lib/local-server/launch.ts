@@ -1,7 +1,7 @@
 import {access, constants} from 'node:fs/promises'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../command.ts'
-import {resolveSettings, timeoutFrom} from '../connection/settings.ts'
+import {resolveSettings, resolveTimeout} from '../connection/settings.ts'
 import {UsageError} from '../errors.ts'
 import {makeFolder} from '../files.ts'
 import {Flags, port as portFlag, repeatable, text, valueFlag} from '../flags.ts'
@@ -82,7 +82,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
       await this.confirm(`nats-server is not installed. Install it in ${cacheFolder()}?`, {})
     }
     const {installServer} = await import('./install.ts')
-    const timeout = timeoutFrom(flags, process.env).value
+    const timeout = resolveTimeout(flags, process.env).value
     const {path, version} = await installServer({timeout, onStep: this.notice})
     this.notice(`installed nats-server ${version} in ${path}`)
     return path

@@ -4,7 +4,7 @@ import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {list} from '../yaml.ts'
 import type {Change, ConsumerChange} from './change.ts'
-import {titleOf} from './defaults.ts'
+import {formatAssetTitle} from './defaults.ts'
 import {inOrder, type Ordered} from './order.ts'
 import {isReconfiguring, perform} from './perform.ts'
 import {DeletedError} from './recreate.ts'
@@ -14,7 +14,7 @@ const CHANGES = 16
 const VALUES = 100
 
 /** `skipped`: protected, impossible, after an interrupt, or because another change that it needs failed. */
-export type Outcome = {
+export type ApplyOutcome = {
   change: Change
   status: 'done' | 'failed' | 'skipped'
   error?: string
@@ -24,27 +24,27 @@ export type Outcome = {
   deleted?: unknown
 }
 
-type Options = {announcement: Announcement; interrupt: AbortSignal; report: (outcome: Outcome) => void}
+type Options = {announcement: Announcement; interrupt: AbortSignal; report: (outcome: ApplyOutcome) => void}
 
 /** Applies changes, each after those that it depends on. A failure stops only the changes that depend on it. */
 export async function applyChanges(
   api: JetStreamApi,
   changes: Change[],
   {announcement, interrupt, report}: Options,
-): Promise<Outcome[]> {
-  const running = new Map<Change, Promise<Outcome>>()
-  const apply = async (one: Ordered): Promise<Outcome> => {
+): Promise<ApplyOutcome[]> {
+  const running = new Map<Change, Promise<ApplyOutcome>>()
+  const apply = async (one: Ordered): Promise<ApplyOutcome> => {
     const {change, needed} = one
     const earlier = await Promise.all(needed.map((other) => running.get(other)!))
     const released = earlier.filter((outcome) => hasReleased(outcome, change)).map((outcome) => outcome.change)
     // If another stream has already released its subjects, apply the change even after an interrupt. Otherwise, no
     // stream would store them.
     const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
-    const outcome: Outcome = obstacle
+    const outcome: ApplyOutcome = obstacle
       ? {change, status: 'skipped', ...obstacle}
       : await attempt(api, one, changes, announcement)
     if (outcome.status === 'done' || released.length === 0) return outcome
-    return {...outcome, error: `${outcome.error}; ${list(released.map(titleOf))} no longer stores its new subjects`}
+    return {...outcome, error: `${outcome.error}; ${list(released.map(formatAssetTitle))} no longer stores its new subjects`}
   }
   const run = async (one: Ordered) => {
     const outcome = apply(one)
@@ -62,20 +62,20 @@ export async function applyChanges(
   return Promise.all(ordered.map(({change}) => running.get(change)!))
 }
 
-const hasReleased = ({status, change: other}: Outcome, change: Change): boolean =>
+const hasReleased = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
   status === 'done' && change.kind === 'stream' && Boolean(change.previousOwners?.includes(other.stream))
 
 /** Why a change cannot be applied. @param earlier the outcomes of the changes that it needs */
 function obstacleTo(
   {forbidden, problem}: Change,
-  earlier: Outcome[],
+  earlier: ApplyOutcome[],
   isInterrupted: boolean,
-): Pick<Outcome, 'error' | 'isTemporary'> | undefined {
+): Pick<ApplyOutcome, 'error' | 'isTemporary'> | undefined {
   if (forbidden) return {error: `${forbidden} is set`}
   if (problem !== undefined) return {error: problem}
   if (isInterrupted) return {error: 'interrupted', isTemporary: true}
   const missing = earlier.find(({status, change}) => status !== 'done' && !change.forbidden)
-  return missing && {error: `it needs ${titleOf(missing.change)}`}
+  return missing && {error: `it needs ${formatAssetTitle(missing.change)}`}
 }
 
 /** @param changes all changes. Those of consumers are applied together with a stream that is created again */
@@ -84,7 +84,7 @@ async function attempt(
   {change, needed}: Ordered,
   changes: Change[],
   announcement: Announcement,
-): Promise<Outcome> {
+): Promise<ApplyOutcome> {
   const isIncluded = change.kind === 'consumer' && needed.some(isRecreated)
   if (isIncluded) return {change, status: 'done'}
   const isInner = (other: Change): other is ConsumerChange =>

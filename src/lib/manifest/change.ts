@@ -1,5 +1,5 @@
 import type {Integer} from '../integers.ts'
-import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
+import {toBucketName, KV, OBJECT} from '../jetstream/bucket/kind.ts'
 import type {Difference} from '../jetstream/config/fields.ts'
 import type {Loss} from '../jetstream/loss/loss.ts'
 import type {ConsumerOperation, StreamOperation} from '../jetstream/loss/operation.ts'
@@ -8,7 +8,7 @@ import type {Asset} from './defaults.ts'
 /** A difference between the files and the server. */
 export type Change = StreamChange | ConsumerChange | KeyChange
 
-export type Action = Change['action']
+export type ChangeAction = Change['action']
 
 type Planned = Loss & {
   differences: Difference[]
@@ -42,7 +42,7 @@ export type KeyChange = Planned & {
 export const isStreamChange = (change: Change): change is StreamChange => change.kind === 'stream'
 
 /** The name of a bucket, object store or stream, without the prefix of the stream. */
-const ownName = (stream: string): string => bucketOf(KV, stream) ?? bucketOf(OBJECT, stream) ?? stream
+const ownName = (stream: string): string => toBucketName(KV, stream) ?? toBucketName(OBJECT, stream) ?? stream
 
 /** Sorts changes by the names in the files. Consumers and keys follow their stream. */
 export function inNameOrder<C extends Change>(changes: C[]): C[] {

@@ -9,7 +9,7 @@ import {ownMetadata, serverMetadata} from '../jetstream/config/metadata.ts'
 import {changeStream, defaultWindow, deriveStream} from '../jetstream/config/stream-fields.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
 import {MAX_HISTORY} from '../kv/config.ts'
-import {type Asset, fieldsOf, newConfig} from './defaults.ts'
+import {type Asset, getAssetFields, newConfig} from './defaults.ts'
 
 /** The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that it creates. */
 export const SET = 'nats-cli-set'
@@ -39,7 +39,7 @@ export function configure(asset: Asset, before: Json | undefined, given: Json, s
       ...(metadata as object),
     }
   }
-  return before ? withEqual(before, config, fieldsOf(asset)) : config
+  return before ? withEqual(before, config, getAssetFields(asset)) : config
 }
 
 function changedStream(before: StreamConfig | undefined, changes: Json, defaults: StreamConfig): StreamConfig {

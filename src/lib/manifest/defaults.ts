@@ -1,6 +1,6 @@
 import {newConsumer} from '../consumer/config/build.ts'
 import type {Json} from '../jetstream/api.ts'
-import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
+import {toBucketName, KV, OBJECT} from '../jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../jetstream/config/consumer-fields.ts'
 import type {Fields} from '../jetstream/config/fields.ts'
 import {newStream, STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
@@ -10,13 +10,13 @@ import {newObjectConfig} from '../object/config.ts'
 /** An asset on a server: a stream (also of a bucket or object store), a consumer, or a key of a bucket. */
 export type Asset = {stream: string; consumer?: string; key?: string}
 
-export const fieldsOf = ({consumer}: Asset): Fields => (consumer === undefined ? STREAM_FIELDS : CONSUMER_FIELDS)
+export const getAssetFields = ({consumer}: Asset): Fields => (consumer === undefined ? STREAM_FIELDS : CONSUMER_FIELDS)
 
 /** The configuration that `stream add`, `kv add`, … create for a new asset if only these fields are given. */
 export function newConfig({stream, consumer}: Asset, {mirror, deliver_subject: target}: Json): Json {
   if (consumer !== undefined) return {...newConsumer({target: target as string | undefined}), durable_name: consumer}
-  const bucket = bucketOf(KV, stream)
-  const store = bucketOf(OBJECT, stream)
+  const bucket = toBucketName(KV, stream)
+  const store = toBucketName(OBJECT, stream)
   // Other clients may have created names that are not valid here.
   const isValid = /^[\w-]+$/.test(bucket ?? store ?? '')
   if (isValid && bucket !== undefined) {
@@ -27,9 +27,9 @@ export function newConfig({stream, consumer}: Asset, {mirror, deliver_subject: t
 }
 
 /** `stream ORDERS`, `bucket CONFIG`, `object store FILES`, `consumer ORDERS > BILLING`, `key CONFIG > theme`. */
-export function titleOf({stream, consumer, key}: Asset): string {
+export function formatAssetTitle({stream, consumer, key}: Asset): string {
   if (consumer !== undefined) return `consumer ${stream} > ${consumer}`
-  const [bucket, store] = [bucketOf(KV, stream), bucketOf(OBJECT, stream)]
+  const [bucket, store] = [toBucketName(KV, stream), toBucketName(OBJECT, stream)]
   if (key !== undefined) return `key ${bucket} > ${key}`
   return bucket ? `bucket ${bucket}` : store ? `object store ${store}` : `stream ${stream}`
 }

@@ -7,7 +7,7 @@ import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
 import {type Announcement, type LossFlags, toLossRecord} from '../jetstream/loss/announcement.ts'
 import {forecastLoss} from '../jetstream/loss/forecast.ts'
 import type {StreamConfig, StreamInfo} from '../jetstream/streams.ts'
-import {titleOf} from './defaults.ts'
+import {formatAssetTitle} from './defaults.ts'
 import {describeChange} from './render.ts'
 
 /** Base of the commands that edit buckets. */
@@ -25,7 +25,7 @@ export abstract class BucketEditCommand extends NatsCommand {
   ): Promise<Announcement> {
     checkConfig(after, BUCKET_FIELDS)
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
-    const forecast = await forecastLoss(api, titleOf(update), update)
+    const forecast = await forecastLoss(api, formatAssetTitle(update), update)
     if (!flags['dry-run']) return this.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast]}, flags)
 
     const {loss} = forecast

@@ -4,7 +4,7 @@ import {ownMetadata} from '../jetstream/config/metadata.ts'
 import {emptyValue} from '../jetstream/config/yaml.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
 import {configure, SET} from './configure.ts'
-import {type Asset, fieldsOf, newConfig} from './defaults.ts'
+import {type Asset, getAssetFields, newConfig} from './defaults.ts'
 import {PREVENT_DELETE} from './protection.ts'
 
 type Options = {
@@ -22,7 +22,7 @@ type Options = {
  */
 export function essential(asset: Asset, config: Json, options: Options = {}): Json {
   const {stream, implied = {}, fresh = newConfig(asset, config)} = options
-  const fields = fieldsOf(asset)
+  const fields = getAssetFields(asset)
   const {[SET]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
   const whole: Json = {...config, metadata}
   const defaults: Json = {...fresh, ...implied}

@@ -1,7 +1,7 @@
 import {fileKey} from '../platform.ts'
 import {type Exported, isExported, toSections, toYaml} from './export.ts'
 import type {FindProtection} from './export-replaced.ts'
-import type {Stored} from './stored.ts'
+import type {StoredAsset} from './stored.ts'
 import {hasOnlyManifests, type Manifest, manifestNames, manifestsToYaml, toManifests} from './to-kubernetes.ts'
 
 /** A list of resources, as kubectl prints it. */
@@ -9,7 +9,7 @@ type ManifestList = {apiVersion: string; kind: string; items: Manifest[]}
 
 /** A format that `export` writes. */
 type Format = {
-  describe(found: Stored[]): {content: Exported | ManifestList; toYaml: () => string}
+  describe(found: StoredAsset[]): {content: Exported | ManifestList; toYaml: () => string}
   /** Whether a file is an earlier export without any other content. */
   isExported(text: string): boolean
 }
@@ -24,7 +24,7 @@ type Options = {
  * @param all the names of all streams
  * @param warn receives a warning for each setting that the format cannot express
  */
-export function formatOf(
+export function chooseExportFormat(
   name: 'nats' | 'kubernetes',
   all: string[],
   warn: (text: string) => void,
@@ -66,8 +66,8 @@ function findDomain(prefix: string | undefined, warn: (text: string) => void): s
 const MAX_NAME = 240
 
 /** Distributes streams over files, one for each stream. Streams whose files would have the same name share a file. */
-export function splitIntoFiles(found: Stored[]): Map<string, Stored[]> {
-  const files = new Map<string, {name: string; streams: Stored[]}>()
+export function splitIntoFiles(found: StoredAsset[]): Map<string, StoredAsset[]> {
+  const files = new Map<string, {name: string; streams: StoredAsset[]}>()
   for (const stored of found) {
     const name = `${Buffer.from(stored.config.name)
       .subarray(0, MAX_NAME)

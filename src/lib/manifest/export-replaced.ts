@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import {readNamedFile, streamAt} from '../files.ts'
 import type {Json} from '../jetstream/api.ts'
 import {list} from '../yaml.ts'
-import {type Asset, titleOf} from './defaults.ts'
+import {type Asset, formatAssetTitle} from './defaults.ts'
 import type {Resolved} from './kubernetes.ts'
 import {isMarked} from './protection.ts'
 import {readFile} from './read.ts'
@@ -27,14 +27,14 @@ export function readReplaced(paths: string[]): ReplacedFile[] {
 export function keepProtection(files: ReplacedFile[]): FindProtection {
   const kept = new Map<string, Protection>()
   for (const one of files.flatMap(({found}) => found)) {
-    const earlier = kept.get(titleOf(one))
-    kept.set(titleOf(one), {
+    const earlier = kept.get(formatAssetTitle(one))
+    kept.set(formatAssetTitle(one), {
       preventUpdate: one.preventUpdate ?? earlier?.preventUpdate,
       preventDelete: one.preventDelete ?? earlier?.preventDelete,
     })
   }
   return (asset, config) => {
-    const {preventUpdate, preventDelete = isMarked(config) || undefined} = kept.get(titleOf(asset)) ?? {}
+    const {preventUpdate, preventDelete = isMarked(config) || undefined} = kept.get(formatAssetTitle(asset)) ?? {}
     return {preventUpdate, preventDelete}
   }
 }
@@ -46,8 +46,8 @@ export function keepProtection(files: ReplacedFile[]): FindProtection {
  */
 export function describeRemoved({text, found, problems}: ReplacedFile, written: Map<string, Resolved>): string[] {
   const removed = found.flatMap((before) => {
-    const settings = findRemoved(before, written.get(titleOf(before)))
-    return settings.length > 0 ? [`${list(settings)} of ${titleOf(before)}`] : []
+    const settings = findRemoved(before, written.get(formatAssetTitle(before)))
+    return settings.length > 0 ? [`${list(settings)} of ${formatAssetTitle(before)}`] : []
   })
 
   const mentioned = text.match(/prevent_?(delete|update)/gi) ?? []
@@ -77,5 +77,5 @@ function findRemoved(before: Resolved, after: Resolved | undefined): string[] {
 /** Reads what new files have, by the titles of the streams and consumers. */
 export function readWritten(texts: string[]): Map<string, Resolved> {
   const found = texts.flatMap((text) => readFile(text, '-', {env: {}, notice() {}}).found)
-  return new Map(found.map((one) => [titleOf(one), one]))
+  return new Map(found.map((one) => [formatAssetTitle(one), one]))
 }

@@ -1,5 +1,5 @@
 import {isObject, type Json} from '../jetstream/api.ts'
-import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
+import {toBucketName, KV, OBJECT} from '../jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../jetstream/config/consumer-fields.ts'
 import {convertFields, type Fields, sameValue} from '../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
@@ -10,19 +10,19 @@ import {essential} from './essential.ts'
 import {keepProtection} from './export-replaced.ts'
 import {BUCKET_NAMES, PROTECTION, SECTIONS} from './format.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
-import type {Stored} from './stored.ts'
+import type {StoredAsset} from './stored.ts'
 import {escapeVariables, withUnit, writeProtection} from './values.ts'
 
 /** The contents of a file: the sections with their streams. */
 export type Exported = {streams?: Json[]; buckets?: Json[]; objects?: Json[]}
 
 /** Describes streams with their consumers by the fields that differ from the defaults. */
-export function toSections(found: Stored[], findProtection = keepProtection([])): Exported {
+export function toSections(found: StoredAsset[], findProtection = keepProtection([])): Exported {
   const protection = (asset: Asset, config: Json) => writeProtection(findProtection(asset, config), PROTECTION)
   const sections = {streams: [] as Json[], buckets: [] as Json[], objects: [] as Json[]}
   for (const {config, consumers} of found) {
     const {name: stream} = config
-    const {section, name} = placeOf(config)
+    const {section, name} = findFileSection(config)
     const bucket = section === 'streams' ? undefined : name
     const fields = {...written(essential({stream}, config), STREAM_FIELDS, bucket), ...protection({stream}, config)}
     const inner = consumers.map(({name, config: own}) => ({
@@ -41,15 +41,15 @@ const BUCKETS = [KV, OBJECT]
  * The section of a file for a stream, and its name there. Streams that `kv add` could not create, such as one that
  * sources from an ordinary stream, are in the section for streams.
  */
-export function placeOf({name, mirror, sources, max_msgs_per_subject: history = 0}: StreamConfig): {
+export function findFileSection({name, mirror, sources, max_msgs_per_subject: history = 0}: StreamConfig): {
   section: keyof typeof SECTIONS
   name: string
 } {
-  const kind = BUCKETS.find((kind) => /^[\w-]+$/.test(bucketOf(kind, name) ?? ''))
+  const kind = BUCKETS.find((kind) => /^[\w-]+$/.test(toBucketName(kind, name) ?? ''))
   const origins = [...(mirror ? [mirror] : []), ...(sources ?? [])]
-  const isPlain = history >= 1 && history <= MAX_HISTORY && origins.every((origin) => bucketOf(KV, origin.name))
+  const isPlain = history >= 1 && history <= MAX_HISTORY && origins.every((origin) => toBucketName(KV, origin.name))
   if (!kind || (kind === KV && !isPlain)) return {section: 'streams', name}
-  return {section: kind === KV ? 'buckets' : 'objects', name: bucketOf(kind, name)!}
+  return {section: kind === KV ? 'buckets' : 'objects', name: toBucketName(kind, name)!}
 }
 
 /** Uses units and the shorter names of our format. @param bucket for the stream of a bucket */
@@ -70,7 +70,7 @@ function written(config: Json, fields: Fields, bucket?: string): Json {
 /** Only the name of a mirror or source if nothing else is configured. */
 export function shortOrigin(origin: StreamSource, bucket: string | undefined, isSource = false): string | StreamSource {
   if (bucket === undefined) return sameValue(origin, {name: origin.name}) ? origin.name : origin
-  const other = bucketOf(KV, origin.name)
+  const other = toBucketName(KV, origin.name)
   const transforms = isSource ? {subject_transforms: [{src: `$KV.${other}.>`, dest: `$KV.${bucket}.>`}]} : {}
   return other && sameValue(origin, {name: origin.name, ...transforms}) ? other : origin
 }

@@ -7,7 +7,7 @@ import {inputName} from '../message/stdin.ts'
 const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
 
 /** The files of a folder and its subfolders, or the path itself. @throws UsageError for a folder without files */
-export function filesOf(path: string): string[] {
+export function listFiles(path: string): string[] {
   if (path === '-' || !isFolder(path)) return [path]
   const files = filesIn(path, [])
   if (files.length === 0) throw new UsageError(`${inputName(path)} has no files that end in .yaml, .yml or .json`)

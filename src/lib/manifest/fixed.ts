@@ -1,4 +1,4 @@
-import {integerOf} from '../integers.ts'
+import {readInteger} from '../integers.ts'
 import type {Json} from '../jetstream/api.ts'
 import {KV} from '../jetstream/bucket/kind.ts'
 import {type Difference, isZero} from '../jetstream/config/fields.ts'
@@ -20,7 +20,7 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
     mirror: (_old, _fresh, isOlder, {name, mirror}) =>
       !isZero(mirror) || isOlder('2.12.0') || String(name).startsWith(KV.prefix),
     // Servers accept a higher sequence, and remove all messages below it at their next start.
-    first_seq: (old, fresh) => integerOf(fresh) > integerOf(old),
+    first_seq: (old, fresh) => readInteger(fresh) > readInteger(old),
     republish: (_old, _fresh, isOlder) => isOlder('2.10.0'),
     persist_mode: true,
     allow_msg_counter: true,

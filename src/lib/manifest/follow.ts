@@ -3,15 +3,15 @@ import {shellWord} from '../connection/context/context.ts'
 import type {Settings} from '../connection/settings.ts'
 import {CliError, describeError, ExitCode, UsageError} from '../errors.ts'
 import {statIfExists} from '../files.ts'
-import {apiOver} from '../jetstream/api.ts'
+import {createApi} from '../jetstream/api.ts'
 import {Announcement} from '../jetstream/loss/announcement.ts'
 import {isLoss} from '../jetstream/loss/loss.ts'
 import {counted, number} from '../output/human.ts'
 import {delay} from '../timer.ts'
 import {applyChanges} from './apply.ts'
 import {type Change, isStreamChange} from './change.ts'
-import {titleOf} from './defaults.ts'
-import {filesOf} from './files.ts'
+import {formatAssetTitle} from './defaults.ts'
+import {listFiles} from './files.ts'
 import {planChanges} from './plan.ts'
 import {readManifests, type Wanted} from './read.ts'
 import {renderChange} from './render.ts'
@@ -77,7 +77,7 @@ export class FollowedFiles {
     const interrupt = AbortSignal.any([this.ended.signal, ...(signal ? [signal] : [])])
     const connection = await openConnection(settings, {warn, lost() {}})
     try {
-      const api = apiOver(connection, settings)
+      const api = createApi(connection, settings)
       const planned = await planChanges(api, this.wanted, {warn})
       for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
       const withheld = deletions(planned)
@@ -88,7 +88,7 @@ export class FollowedFiles {
       const outcomes = await applyChanges(api, applied, {announcement, interrupt, report() {}})
       if (interrupt.aborted) return
       const failed = outcomes.filter(({status, change}) => status !== 'done' && !change.forbidden)
-      for (const {change, error} of failed) warn(`${titleOf(change)}: ${error}`)
+      for (const {change, error} of failed) warn(`${formatAssetTitle(change)}: ${error}`)
       if (failed.length > 0)
         throw new CliError(`${number(failed.length)} of ${counted(planned.length, 'change')} not applied`, {
           exitCode: ExitCode.Partial,
@@ -134,7 +134,7 @@ export class FollowedFiles {
   private files(): string[] {
     return this.paths.flatMap((path) => {
       try {
-        return filesOf(path)
+        return listFiles(path)
       } catch {
         // Reading reports the error.
         return []
@@ -177,7 +177,7 @@ function checkReplicas(wanted: Wanted, size: number): void {
     const replicas = Number(config?.num_replicas ?? 1)
     if (replicas > size)
       throw new UsageError(
-        `--apply: ${titleOf({stream})} has ${replicas} replicas; start as many servers with --cluster ${replicas}`,
+        `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start as many servers with --cluster ${replicas}`,
       )
   }
 }

@@ -3,14 +3,14 @@ import {KV, OBJECT} from '../jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
 import {quote} from '../secrets.ts'
-import {type Entry, list, type Value} from '../yaml.ts'
+import {type YamlEntry, list, type YamlValue} from '../yaml.ts'
 import {bucketFields} from './configure.ts'
 import {type KeySource, readKeys} from './keys.ts'
 import {isResource, type Resolved, readResource} from './kubernetes.ts'
-import {dialectOf, readFields, readProtection, readText} from './values.ts'
+import {createDialect, readFields, readProtection, readText} from './values.ts'
 
 /** Our format has the names of `stream info --json`, and shorter names for common fields. */
-const dialect = dialectOf((fields) => {
+const dialect = createDialect((fields) => {
   const names = Object.fromEntries(Object.keys(fields).map((name) => [name, name]))
   return fields.num_replicas ? {...names, replicas: 'num_replicas'} : names
 })
@@ -21,7 +21,7 @@ export const BUCKET_NAMES: {[field: string]: string} = {
   max_msg_size: 'max_value_size',
   subject_delete_marker_ttl: 'marker_ttl',
 }
-const bucketDialect = dialectOf((fields) => {
+const bucketDialect = createDialect((fields) => {
   const names = Object.fromEntries(dialect(fields))
   if (fields !== STREAM_FIELDS) return names
   return {...names, ...Object.fromEntries(Object.entries(BUCKET_NAMES).map(([field, name]) => [name, field]))}
@@ -35,12 +35,12 @@ export const SECTIONS = {
 }
 
 /** `context` is the name of the context in use. */
-export type Reading = KeySource & {context?: string}
+export type FileReading = KeySource & {context?: string}
 
 export const PROTECTION = ['prevent_update', 'prevent_delete'] as const
 
 /** Reads a document in any of the formats. Errors are added to it. */
-export function readRoot(source: Reading, root: Value): Resolved[] {
+export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
   const {document} = source
   if (document.isNull(root)) return []
   // `kv ls --json` prints a list.
@@ -63,7 +63,7 @@ export function readRoot(source: Reading, root: Value): Resolved[] {
 }
 
 /** Adds errors for keys at the top of a file that have no meaning there. */
-function checkTopLevel({document}: Reading, root: Value, entries: Map<string, Entry>): void {
+function checkTopLevel({document}: FileReading, root: YamlValue, entries: Map<string, YamlEntry>): void {
   const sections = Object.keys(SECTIONS)
   const known = [...sections, 'context']
   const ofStreams = [...dialect(STREAM_FIELDS).keys(), 'consumers']
@@ -82,7 +82,7 @@ function checkTopLevel({document}: Reading, root: Value, entries: Map<string, En
 }
 
 /** The items of a list of streams or consumers. Adds an error for those that are not mappings. */
-function itemsOf({document}: Reading, list: Entry): Value[] {
+function itemsOf({document}: FileReading, list: YamlEntry): YamlValue[] {
   if (document.isNull(list)) return []
   const example = `begin each item of ${list.key} with "- name: NAME"`
   if (!document.isList(list)) document.fault(list.at, example)
@@ -92,7 +92,7 @@ function itemsOf({document}: Reading, list: Entry): Value[] {
 }
 
 /** Adds an error if a file is for another context. */
-function checkContext(source: Reading, entry: Entry | undefined): void {
+function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
   const wanted = entry && readText(source, entry, 'context')
   if (wanted === undefined || wanted === source.context) return
   const used =
@@ -102,7 +102,7 @@ function checkContext(source: Reading, entry: Entry | undefined): void {
 }
 
 /** Reads the output of `stream info --json` or `consumer info --json`. */
-function readInfo(source: Reading, entries: Map<string, Entry>): Resolved[] {
+function readInfo(source: FileReading, entries: Map<string, YamlEntry>): Resolved[] {
   const config = entries.get('config')!
   const stream = entries.get('stream_name')
   if (stream) return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
@@ -111,14 +111,14 @@ function readInfo(source: Reading, entries: Map<string, Entry>): Resolved[] {
 }
 
 /** Reads a file of `consumer add --output`, to which people add the name of the stream. */
-function readConsumerFile(source: Reading, root: Value, entries: Map<string, Entry>): Resolved[] {
+function readConsumerFile(source: FileReading, root: YamlValue, entries: Map<string, YamlEntry>): Resolved[] {
   const stream = entries.get('stream_name')
   if (stream) return [readConsumer(source, root, source.document.text(stream, 'stream_name') ?? '')]
   source.document.fault(root.at, 'the name of the stream is missing; add it to this consumer as stream_name')
   return []
 }
 
-function readConsumer(source: Reading, value: Value, stream: string): Resolved {
+function readConsumer(source: FileReading, value: YamlValue, stream: string): Resolved {
   const read = readFields({...source, dialect}, value, CONSUMER_FIELDS, 'the configuration of the consumer', [
     'stream_name',
   ])
@@ -126,7 +126,7 @@ function readConsumer(source: Reading, value: Value, stream: string): Resolved {
   return {stream, consumer, config: {durable_name: null, ...read}, at: value.at}
 }
 
-function readStream(source: Reading, item: Value, {what, prefix, dialect}: (typeof SECTIONS)['streams']): Resolved[] {
+function readStream(source: FileReading, item: YamlValue, {what, prefix, dialect}: (typeof SECTIONS)['streams']): Resolved[] {
   const {document} = source
   const own = {...source, dialect}
   const others = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]

@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '../errors.ts'
 import {checkNewKey} from '../kv/entry.ts'
-import type {Entry} from '../yaml.ts'
-import {readText, type Source} from './values.ts'
+import type {YamlEntry} from '../yaml.ts'
+import {readText, type FileSource} from './values.ts'
 
 /** The wanted values of the keys of a bucket. They can be secrets, so no error or plan contains them. */
 export type Keys = Map<string, Buffer>
@@ -11,13 +11,13 @@ export const MAX_VALUE_SIZE = 64 * 2 ** 20
 
 const FORMS = 'write a text, {file: PATH} or {env: NAME}; JSON needs quotes'
 
-export type KeySource = Omit<Source, 'dialect'> & {
+export type KeySource = Omit<FileSource, 'dialect'> & {
   /** Reads a file with a value. Its path is relative to the file that names it. @throws CliError */
   readBytes: (path: string) => Buffer
 }
 
 /** Reads the values of keys, with the files and variables that they name. Errors are added to the document. */
-export function readKeys(source: KeySource, entry: Entry): Keys {
+export function readKeys(source: KeySource, entry: YamlEntry): Keys {
   const {document} = source
   const keys: Keys = new Map()
   if (document.isNull(entry)) return keys
@@ -28,7 +28,7 @@ export function readKeys(source: KeySource, entry: Entry): Keys {
   return keys
 }
 
-function isValidKey({document}: KeySource, {key, keyAt}: Entry): boolean {
+function isValidKey({document}: KeySource, {key, keyAt}: YamlEntry): boolean {
   try {
     checkNewKey(key)
     return true
@@ -39,7 +39,7 @@ function isValidKey({document}: KeySource, {key, keyAt}: Entry): boolean {
   }
 }
 
-function readValue(source: KeySource, entry: Entry): Buffer | undefined {
+function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   const {document, env} = source
   const {at} = entry
   const name = `keys.${entry.key}`

@@ -3,7 +3,7 @@ import type {Json} from '../jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../jetstream/config/consumer-fields.ts'
 import type {Fields} from '../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../jetstream/config/stream-fields.ts'
-import {type Dialect, dialectOf} from './values.ts'
+import {type Dialect, createDialect} from './values.ts'
 
 // Manifests of the JetStream controller for Kubernetes: the resources of jetstream.nats.io/v1beta1 and v1beta2.
 
@@ -38,10 +38,10 @@ const namesOf = (fields: Fields) => {
   return fields.headers_only ? {...names, destination: 'dest'} : {destination: 'dest', ...names}
 }
 
-const dialect = dialectOf(namesOf)
+const dialect = createDialect(namesOf)
 
 /** The names of the fields of buckets. */
-const bucketDialect = dialectOf((fields) =>
+const bucketDialect = createDialect((fields) =>
   fields === STREAM_FIELDS
     ? {
         ...namesOf(fields),

@@ -1,11 +1,11 @@
 import type {Json} from '../jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../jetstream/config/consumer-fields.ts'
-import type {Entry, Value} from '../yaml.ts'
+import type {YamlEntry, YamlValue} from '../yaml.ts'
 import {bucketFields} from './configure.ts'
 import type {Keys} from './keys.ts'
 import {GROUP, PROTECTION, RESOURCES, type Resource} from './kubernetes-fields.ts'
-import {CONNECTION, readTarget, type Target} from './targets.ts'
-import {type Protection, readFields, readProtection, readText, type Source} from './values.ts'
+import {CONNECTION, readTarget, type FileTarget} from './targets.ts'
+import {type Protection, readFields, readProtection, readText, type FileSource} from './values.ts'
 
 /** Resources of the controller that configure nothing on a server. */
 const OTHERS = ['Account', 'StreamTemplate']
@@ -19,7 +19,7 @@ export type Resolved = Protection & {
   keys?: Keys
   at: number
   /** Where the controller for Kubernetes would create it. */
-  target?: Target
+  target?: FileTarget
   /** The namespace and name of the resource. */
   resource?: string
 }
@@ -28,7 +28,7 @@ export type Resolved = Protection & {
  * Reads a resource, or a list of them as kubectl prints it. Other resources are skipped, because they may be in the
  * same files.
  */
-export function readResource(source: Omit<Source, 'dialect'>, entries: Map<string, Entry>): Resolved[] {
+export function readResource(source: Omit<FileSource, 'dialect'>, entries: Map<string, YamlEntry>): Resolved[] {
   const {document, notice} = source
   const textOf = (key: string) => {
     const entry = entries.get(key)
@@ -65,7 +65,7 @@ export function readResource(source: Omit<Source, 'dialect'>, entries: Map<strin
   ]
 }
 
-function readSpec(source: Source, {fields, what, prefix = '', defaults}: Resource, spec: Value): Resolved {
+function readSpec(source: FileSource, {fields, what, prefix = '', defaults}: Resource, spec: YamlValue): Resolved {
   const {document, notice} = source
   const isConsumer = fields === CONSUMER_FIELDS
   const others = [...CONNECTION, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
@@ -94,4 +94,4 @@ function readSpec(source: Source, {fields, what, prefix = '', defaults}: Resourc
 }
 
 /** Whether a document is for Kubernetes. */
-export const isResource = (entries: Map<string, Entry>): boolean => entries.has('apiVersion') && entries.has('kind')
+export const isResource = (entries: Map<string, YamlEntry>): boolean => entries.has('apiVersion') && entries.has('kind')

@@ -2,7 +2,7 @@ import {isLoss} from '../jetstream/loss/loss.ts'
 import {sanitize} from '../output/gate.ts'
 import {cut} from '../secrets.ts'
 import type {Change} from './change.ts'
-import {renderChange, summaryOf} from './render.ts'
+import {renderChange, summarizeChanges} from './render.ts'
 
 /** Comments on GitHub have at most 65,536 characters. */
 const MAX_LINES = 100
@@ -15,7 +15,7 @@ export function renderMarkdown(changes: Change[]): string {
   const losses = changes.filter(deletes)
   const others = changes.filter((change) => !deletes(change))
   return [
-    `**NATS: ${summaryOf(changes)}**`,
+    `**NATS: ${summarizeChanges(changes)}**`,
     ...(losses.length > 0 ? ['**Deletes data:**', block(losses, MAX_LINES / 2)] : []),
     ...(others.length > 0 ? [block(others, MAX_LINES / 2)] : []),
   ].join('\n\n')

@@ -1,5 +1,5 @@
 import {type Change, isStreamChange} from './change.ts'
-import {originsOf, releasesOf} from './relations.ts'
+import {listOriginStreams, createReleaseFinder} from './relations.ts'
 
 /** A change, and the earlier changes that it must wait for. */
 export type Ordered = {change: Change; needed: Change[]}
@@ -28,14 +28,14 @@ function dependencies(changes: Change[]): (change: Change) => Change[] {
   const streams = changes.filter(isStreamChange)
   const byName = new Map(streams.map((change) => [change.stream, change]))
   const deleted = streams.filter(({action}) => action === 'delete')
-  const releasing = releasesOf(streams)
+  const releasing = createReleaseFinder(streams)
   return (change) => {
     if (change.kind !== 'stream') return [byName.get(change.stream) ?? []].flat()
     // Mirrors are deleted before their origins.
-    if (change.action === 'delete') return deleted.filter(({before}) => originsOf(before).includes(change.stream))
+    if (change.action === 'delete') return deleted.filter(({before}) => listOriginStreams(before).includes(change.stream))
     // Do not wait for an origin that needs a subject of this stream: an origin may be missing at first, but a subject
     // must be free.
-    const origins = originsOf(change.after)
+    const origins = listOriginStreams(change.after)
       .flatMap((name) => byName.get(name) ?? [])
       .filter((other) => other !== change && other.action !== 'delete' && !releasing(other).includes(change))
     return [...origins, ...releasing(change)]

@@ -6,7 +6,7 @@ import {overlap} from '../message/subject.ts'
 import {SubjectIndex} from '../message/subject-index.ts'
 import {list} from '../yaml.ts'
 import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
-import {gainedSubjects, releasedSubjects, releasesOf, subjectsOf} from './relations.ts'
+import {gainedSubjects, releasedSubjects, createReleaseFinder, listStoredSubjects} from './relations.ts'
 
 const REQUESTS = 32
 
@@ -21,7 +21,7 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
     const existing = (await ifPermitted(streamNames(api, subject))) ?? []
     const owner = existing.find((name) => {
       const other = byName.get(name)
-      const remaining = other && !other.forbidden ? subjectsOf(other.after) : [subject]
+      const remaining = other && !other.forbidden ? listStoredSubjects(other.after) : [subject]
       return name !== change.stream && remaining.some((one) => overlap(one, subject))
     })
     const other = firstOther(created.overlapping(subject), change)
@@ -41,7 +41,7 @@ function firstOther(changes: Iterable<StreamChange>, own: StreamChange): StreamC
  * server cannot change them at the same time.
  */
 function findMoves(streams: StreamChange[]): void {
-  const releasing = releasesOf(streams)
+  const releasing = createReleaseFinder(streams)
   for (const change of streams) {
     const owners = releasing(change)
     if (owners.length === 0) continue
@@ -74,7 +74,7 @@ function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
   const [first, ...others] = inNameOrder(cycle) as [StreamChange, ...StreamChange[]]
   if (change !== first) return `it exchanges subjects with stream ${first.stream}: see there`
   const released = releasedSubjects(first)
-  const kept = subjectsOf(first.before).filter((subject) => !released.includes(subject))
+  const kept = listStoredSubjects(first.before).filter((subject) => !released.includes(subject))
   // The subject of a stream without subjects is its name.
   const subjects = (kept.length > 0 ? kept : [first.stream]).join(',')
   const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects].map(shellWord).join(' ')

@@ -2,7 +2,7 @@ import {putConsumer} from '../consumer/config/build.ts'
 import {describeError, ExitCode} from '../errors.ts'
 import {ApiError, type JetStreamApi, type Json} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
-import {bucketOf, KV} from '../jetstream/bucket/kind.ts'
+import {toBucketName, KV} from '../jetstream/bucket/kind.ts'
 import {differences, sameValue} from '../jetstream/config/fields.ts'
 import {consumerInfo} from '../jetstream/consumers.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
@@ -12,7 +12,7 @@ import {createStream, updateStream} from '../jetstream/make-stream.ts'
 import {type StreamConfig, streamInfo} from '../jetstream/streams.ts'
 import {createValue, putValue} from '../kv/write.ts'
 import type {Change, ConsumerChange, KeyChange, StreamChange} from './change.ts'
-import {fieldsOf} from './defaults.ts'
+import {getAssetFields} from './defaults.ts'
 import {recreateConsumer, recreateStream} from './recreate.ts'
 
 /** How long to wait until an earlier change of the replicas or the placement has ended. */
@@ -83,7 +83,7 @@ async function checkSaved(change: StreamChange | ConsumerChange, read: () => Pro
   if (!change.after || change.differences.length === 0) return
   const saved = await read()
   const requested = change.differences.map(({field}) => field)
-  const ignored = differences(saved.config, change.after, fieldsOf(change)).filter(({field}) =>
+  const ignored = differences(saved.config, change.after, getAssetFields(change)).filter(({field}) =>
     requested.includes(field),
   )
   if (ignored.length === 0) return
@@ -94,7 +94,7 @@ async function checkSaved(change: StreamChange | ConsumerChange, read: () => Pro
 /** @throws CliError (8) if another client changed the key meanwhile */
 async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Promise<void> {
   const {data, revision: expected} = value
-  const bucket = Bucket.assume(api, bucketOf(KV, stream)!)
+  const bucket = Bucket.assume(api, toBucketName(KV, stream)!)
   const saved = expected === undefined ? createValue(bucket, key, data, {}) : putValue(bucket, key, data, {expected})
   await saved.catch((error) => {
     if (describeError(error).exitCode !== ExitCode.Conflict) throw error

@@ -5,10 +5,10 @@ const FIRST_WAIT_MS = 50
 const MAX_WAIT_MS = 500
 
 /** Until when to repeat work that must not be left half done: long enough for a cluster to elect a leader. */
-export const deadlineOf = (api: JetStreamApi): number => Date.now() + 2 * api.timeout
+export const createDeadline = (api: JetStreamApi): number => Date.now() + 2 * api.timeout
 
 /** Repeats work until it succeeds or the deadline has passed, but at least three times. @throws the last error */
-export async function persist<T>(deadline: number, act: () => Promise<T>): Promise<T> {
+export async function retryUntil<T>(deadline: number, act: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await act()
@@ -21,4 +21,4 @@ export async function persist<T>(deadline: number, act: () => Promise<T>): Promi
 
 /** Deletes a stream or consumer, until the server confirms that it does not exist. */
 export const remove = (api: JetStreamApi, request: () => Promise<unknown>): Promise<unknown> =>
-  persist(deadlineOf(api), () => ifFound(request()))
+  retryUntil(createDeadline(api), () => ifFound(request()))

@@ -1,4 +1,4 @@
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
 import {NO_LOSS} from '../jetstream/loss/loss.ts'
@@ -69,7 +69,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }
   const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, warn})
-  if (integerOf(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
+  if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
     await scan([])
     return found
   }

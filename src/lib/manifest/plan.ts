@@ -9,7 +9,7 @@ import {checkVersion, jetstreamVersion} from '../jetstream/requirements.ts'
 import {type StreamInfo, streamInfo} from '../jetstream/streams.ts'
 import {type Change, inNameOrder} from './change.ts'
 import {configure} from './configure.ts'
-import {type Asset, fieldsOf} from './defaults.ts'
+import {type Asset, getAssetFields} from './defaults.ts'
 import {isFixed} from './fixed.ts'
 import {findLeftovers} from './leftovers.ts'
 import {findOverlaps} from './overlap.ts'
@@ -119,7 +119,7 @@ function compareAsset(
   const after = withMarks(configure(asset, before, given, parent), before, set, own)
   const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'}
   if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
-  const found = differences(before, after, fieldsOf(asset))
+  const found = differences(before, after, getAssetFields(asset))
   if (found.length === 0) return undefined
   const fixed = found.filter((difference) => isFixed(asset, difference, version, after)).map(({field}) => field)
   const action = fixed.length > 0 ? 'recreate' : 'update'

@@ -9,7 +9,7 @@ import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {list} from '../yaml.ts'
 import type {Change} from './change.ts'
 import {SET} from './configure.ts'
-import {titleOf} from './defaults.ts'
+import {formatAssetTitle} from './defaults.ts'
 import {forbiddenBy, isMarked} from './protection.ts'
 import type {Wanted} from './read.ts'
 import {isTemporary} from './rehearse.ts'
@@ -62,7 +62,7 @@ export async function findObsolete(
   )
   if (used.length > 0)
     throw new UsageError(
-      `the files have consumers of ${list(used.map(titleOf).sort())}, which --prune would delete`,
+      `the files have consumers of ${list(used.map(formatAssetTitle).sort())}, which --prune would delete`,
       'add the stream to the files, or remove its consumers from them',
     )
   if (found.length > 0 && kept === 0)

@@ -8,12 +8,12 @@ import {inputName, readInputText} from '../message/stdin.ts'
 import {quote} from '../secrets.ts'
 import {YamlDocument} from '../yaml.ts'
 import {override} from './configure.ts'
-import {titleOf} from './defaults.ts'
-import {filesOf} from './files.ts'
-import {type Reading, readRoot} from './format.ts'
+import {formatAssetTitle} from './defaults.ts'
+import {listFiles} from './files.ts'
+import {type FileReading, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
 import type {Resolved} from './kubernetes.ts'
-import {type Candidate, selectFiles} from './select-files.ts'
+import {type FileCandidate, selectFiles} from './select-files.ts'
 import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
 
@@ -51,7 +51,7 @@ type Found = Located & {file: string; argument: number}
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
   const candidates: ReadFile[] = []
   for (const [argument, path] of paths.entries()) {
-    for (const file of filesOf(path)) candidates.push(await readCandidate(file, path, argument, options))
+    for (const file of listFiles(path)) candidates.push(await readCandidate(file, path, argument, options))
   }
 
   const notes = new Set<string>()
@@ -78,7 +78,7 @@ export async function readManifests(paths: string[], options: Options): Promise<
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */
-type ReadFile = Omit<Candidate, 'found'> & {
+type ReadFile = Omit<FileCandidate, 'found'> & {
   found: Found[]
   problems: string[]
   notes: string[]
@@ -127,7 +127,7 @@ export function readFile(
       opened?.(target)
       return readNamedBytes(target, {name: quote(path), maxSize: MAX_VALUE_SIZE})
     }
-    const source: Reading = {document, env, context, readBytes, notice: (note) => notice(`${shown}: ${note}`)}
+    const source: FileReading = {document, env, context, readBytes, notice: (note) => notice(`${shown}: ${note}`)}
     const found = document.roots.flatMap((root) => readRoot(source, root))
     return {found: found.map((one) => ({...one, place: document.place(one.at)})), problems: document.problems}
   } catch (error) {
@@ -141,7 +141,7 @@ function nameProblems(all: Found[]): string[] {
   const seen = new Map<string, Found>()
   return all.flatMap((found) => {
     const {stream, consumer, config, place} = found
-    const name = titleOf(found)
+    const name = formatAssetTitle(found)
     const isOther = consumer !== undefined && config.durable_name && config.durable_name !== consumer
     const problem =
       nameProblem(stream, consumer) ??

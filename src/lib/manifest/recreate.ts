@@ -14,7 +14,7 @@ import {isServerAtLeast} from '../jetstream/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../jetstream/streams.ts'
 import {counted} from '../output/human.ts'
 import type {ConsumerChange, StreamChange} from './change.ts'
-import {deadlineOf, persist, remove} from './persist.ts'
+import {createDeadline, retryUntil, remove} from './persist.ts'
 import {rehearse} from './rehearse.ts'
 import {gainedSubjects} from './relations.ts'
 
@@ -111,17 +111,17 @@ async function createOrFind(
   announcement: Announcement,
 ): Promise<void> {
   const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
-  const deadline = deadlineOf(api)
+  const deadline = createDeadline(api)
   const create = () => createStream(api, {...config, ...first, sealed: false}, announcement)
-  await persist(deadline, create).catch(async (error) => {
-    const found = await persist(deadline, () => ifFound(streamInfo(api, config.name)))
+  await retryUntil(deadline, create).catch(async (error) => {
+    const found = await retryUntil(deadline, () => ifFound(streamInfo(api, config.name)))
     // Another client could have created the stream.
     if (!found || !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false}))
       throw error
   })
   // The server needs first_seq only to create the stream.
   if (first.first_seq || config.sealed)
-    await persist(deadline, () => updateStream(api, {...config, sealed: false}, config, announcement))
+    await retryUntil(deadline, () => updateStream(api, {...config, sealed: false}, config, announcement))
 }
 
 /** @throws CliError that names the consumers that could not be created */
@@ -132,10 +132,10 @@ async function createConsumers(
   announcement: Announcement,
 ): Promise<void> {
   const failed: string[] = []
-  const deadline = deadlineOf(api)
+  const deadline = createDeadline(api)
   for (const {name, before, after} of pairs) {
     if (!after) continue
-    const create = (config: Json) => persist(deadline, () => putConsumer(api, stream, config, announcement))
+    const create = (config: Json) => retryUntil(deadline, () => putConsumer(api, stream, config, announcement))
     await create(after).catch(async (error) => {
       const restored = before && (await create(before).catch(() => undefined))
       const result = restored ? 'has its old configuration' : 'is deleted'

@@ -8,7 +8,7 @@ import {deleteStream} from '../jetstream/loss/requests.ts'
 import {createStream} from '../jetstream/make-stream.ts'
 import type {StreamConfig, StreamSource, Transform} from '../jetstream/streams.ts'
 import {remove} from './persist.ts'
-import {subjectsOf} from './relations.ts'
+import {listStoredSubjects} from './relations.ts'
 
 /** Errors for exceeded limits of the account or server. */
 const NO_ROOM = [10002, 10023, 10028, 10047]
@@ -62,7 +62,7 @@ const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>
 /** Adds the same first token to all subjects, so that they overlap as before. */
 function isolated(config: StreamConfig, name: string): StreamConfig {
   const {mirror, sources, subject_transform: transform, republish} = config
-  const subjects = subjectsOf(config)
+  const subjects = listStoredSubjects(config)
   const inside = <T extends Transform>({src, dest, ...rest}: T) => ({
     ...rest,
     src: src && `${name}.${src}`,

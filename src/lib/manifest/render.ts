@@ -1,14 +1,14 @@
 import type {Json} from '../jetstream/api.ts'
-import {type Difference, differences, type Fields, type Kind, kindOf, unsetValue} from '../jetstream/config/fields.ts'
+import {type Difference, differences, type Fields, type FieldKind, findFieldKind, unsetValue} from '../jetstream/config/fields.ts'
 import {describeLoss} from '../jetstream/loss/operation.ts'
 import {toJson} from '../json.ts'
 import {join, type Span, styled, styles, type Text} from '../output/gate.ts'
 import {counted} from '../output/human.ts'
 import {cut} from '../secrets.ts'
 import {list} from '../yaml.ts'
-import type {Action, Change, ConsumerChange, KeyChange, StreamChange} from './change.ts'
+import type {ChangeAction, Change, ConsumerChange, KeyChange, StreamChange} from './change.ts'
 import {SET} from './configure.ts'
-import {fieldsOf, newConfig, titleOf} from './defaults.ts'
+import {getAssetFields, newConfig, formatAssetTitle} from './defaults.ts'
 import {BUCKET_NAMES} from './format.ts'
 import {PREVENT_DELETE} from './protection.ts'
 import {isTemporary} from './rehearse.ts'
@@ -44,25 +44,25 @@ const MAX_VALUE = 60
 /** Renders a line for each change, and the number of changes. */
 export async function renderPlan(changes: Change[]): Promise<Span> {
   const {red, green, cyan} = await styles()
-  const paint: {[action in Action]: (text: Text) => Text} = {create: green, update: cyan, recreate: red, delete: red}
+  const paint: {[action in ChangeAction]: (text: Text) => Text} = {create: green, update: cyan, recreate: red, delete: red}
   const lines = changes.map((change) => styled`${paint[change.action](headOf(change))}${detailsOf(change)}`)
-  return join([...lines, summaryOf(changes)], '\n')
+  return join([...lines, summarizeChanges(changes)], '\n')
 }
 
 /** Renders a change as a line of text: `~ stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
 export const renderChange = (change: Change): string => headOf(change) + detailsOf(change)
 
 /** The same without the sign: `stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
-export const describeChange = (change: Change): string => titleOf(change) + detailsOf(change)
+export const describeChange = (change: Change): string => formatAssetTitle(change) + detailsOf(change)
 
-const headOf = (change: Change): string => `${SIGNS[change.action]} ${titleOf(change)}`
+const headOf = (change: Change): string => `${SIGNS[change.action]} ${formatAssetTitle(change)}`
 
 const KINDS = ['stream', 'bucket', 'object store', 'consumer', 'key'] as const
-const kindOfAsset = (change: Change) => KINDS.find((kind) => titleOf(change).startsWith(`${kind} `))
+const kindOfAsset = (change: Change) => KINDS.find((kind) => formatAssetTitle(change).startsWith(`${kind} `))
 
 /** `3 changes: 1 stream and 1 bucket to create, 1 consumer to update`. */
-export function summaryOf(changes: Change[]): string {
-  const counts = (Object.keys(SIGNS) as Action[]).flatMap((action) => {
+export function summarizeChanges(changes: Change[]): string {
+  const counts = (Object.keys(SIGNS) as ChangeAction[]).flatMap((action) => {
     const kinds = changes.filter((change) => change.action === action).map(kindOfAsset)
     const parts = KINDS.flatMap((kind) => {
       const count = kinds.filter((other) => other === kind).length
@@ -110,14 +110,14 @@ function settingsOf(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
   const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]
-  return differences(newConfig(change, after), after, fieldsOf(change))
+  return differences(newConfig(change, after), after, getAssetFields(change))
     .filter(({field}) => !hidden.includes(field))
-    .map(({field, new: value}) => `${writtenName(field, change)} ${renderValue(field, value, after, fieldsOf(change))}`)
+    .map(({field, new: value}) => `${writtenName(field, change)} ${renderValue(field, value, after, getAssetFields(change))}`)
 }
 
 function changedSettings(change: ConfigChange): string[] {
   const {before = {}, after = {}} = change
-  const fields = fieldsOf(change)
+  const fields = getAssetFields(change)
   return change.differences.map(({field, old, new: fresh}: Difference) => {
     const values = [renderValue(field, old, before, fields), renderValue(field, fresh, after, fields)]
     return `${writtenName(field, change)} ${values.join(' → ')}`
@@ -135,12 +135,12 @@ function writtenName(field: string, change: Change): string {
 function renderValue(field: string, value: unknown, config: Json, fields: Fields): string {
   const path = field.split('.')
   const effective = value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
-  const kind = kindOf(path, fields)
+  const kind = findFieldKind(path, fields)
   if (effective === undefined) return kind === 'flag' ? 'false' : 'none'
   return cut(formatValue(kind, effective), MAX_VALUE)
 }
 
-function formatValue(kind: Kind | undefined, value: unknown): string {
+function formatValue(kind: FieldKind | undefined, value: unknown): string {
   if (value === -1) return 'unlimited'
   const shown = withUnit(value, kind)
   const isList = (kind === 'durations' || kind === 'texts') && Array.isArray(shown)

@@ -1,10 +1,10 @@
 import {realpathSync} from 'node:fs'
 import {join, relative, resolve, sep} from 'node:path'
 import {UsageError} from '../errors.ts'
-import {type Asset, titleOf} from './defaults.ts'
+import {type Asset, formatAssetTitle} from './defaults.ts'
 
 /** A file that an argument of the command line leads to. */
-export type Candidate = {
+export type FileCandidate = {
   file: string
   /** The argument: the file itself, or a folder that contains it. */
   path: string
@@ -21,14 +21,14 @@ type Notice = (text: string) => void
  *
  * @throws UsageError if it is unclear whether a subfolder is meant
  */
-export function selectFiles<T extends Candidate>(all: T[], notice: Notice): T[] {
+export function selectFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
   const manifests = withoutValueFiles(all, notice)
   const folders = new Set(manifests.filter(({file, path}) => file !== path).map(({path}) => path))
   const skipped = new Set([...folders].flatMap((folder) => findOverrides(folder, manifests, notice)))
   return manifests.filter((one) => !skipped.has(one))
 }
 
-function withoutValueFiles<T extends Candidate>(all: T[], notice: Notice): T[] {
+function withoutValueFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
   const values = new Set(
     all.flatMap(({file, valueFiles}) => valueFiles.map(realPath).filter((value) => value !== realPath(file))),
   )
@@ -44,16 +44,16 @@ function withoutValueFiles<T extends Candidate>(all: T[], notice: Notice): T[] {
  * Those are read in the place of their own argument. Other subfolders that override the folder are for other
  * environments.
  */
-function findOverrides(folder: string, all: Candidate[], notice: Notice): Candidate[] {
-  const subfolderName = ({file}: Candidate) => relative(folder, file).split(sep).slice(0, -1)[0]
+function findOverrides(folder: string, all: FileCandidate[], notice: Notice): FileCandidate[] {
+  const subfolderName = ({file}: FileCandidate) => relative(folder, file).split(sep).slice(0, -1)[0]
   const own = all.filter(({path}) => path === folder)
   const nested = own.filter(subfolderName)
   const inner = all.filter(({path}) => resolve(path).startsWith(join(resolve(folder), sep)))
   const named = new Set(inner.filter(subfolderName).map(({file}) => resolve(file)))
   if (named.size === 0) return []
 
-  const base = new Set(own.filter((one) => !subfolderName(one)).flatMap(({found}) => found.map(titleOf)))
-  const overriding = new Set(nested.filter(({found}) => found.some((one) => base.has(titleOf(one)))).map(subfolderName))
+  const base = new Set(own.filter((one) => !subfolderName(one)).flatMap(({found}) => found.map(formatAssetTitle)))
+  const overriding = new Set(nested.filter(({found}) => found.some((one) => base.has(formatAssetTitle(one)))).map(subfolderName))
   const others = nested.filter(({file}) => !named.has(resolve(file)))
   const unclear = others.find((one) => !overriding.has(subfolderName(one)))
   if (unclear) {

@@ -1,7 +1,7 @@
 import {forEachConcurrently} from '../concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../errors.ts'
 import type {JetStreamApi, Json} from '../jetstream/api.ts'
-import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
+import {toBucketName, KV, OBJECT} from '../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../jetstream/consumers.ts'
 import {listAtLeast} from '../jetstream/named-streams.ts'
 import {unreachable} from '../jetstream/pages.ts'
@@ -16,12 +16,12 @@ const REQUESTS = 64
 const isInternal = ({name, config}: ConsumerInfo) => config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
 
 /** A stream with its durable consumers, as configured on the server. */
-export type Stored = {config: StreamConfig; consumers: {name: string; config: Json}[]}
+export type StoredAsset = {config: StreamConfig; consumers: {name: string; config: Json}[]}
 
 /** `1 stream, 2 consumers and 1 bucket` */
-export function describeStored(found: Stored[]): string {
-  const buckets = found.filter(({config}) => bucketOf(KV, config.name)).length
-  const stores = found.filter(({config}) => bucketOf(OBJECT, config.name)).length
+export function describeStored(found: StoredAsset[]): string {
+  const buckets = found.filter(({config}) => toBucketName(KV, config.name)).length
+  const stores = found.filter(({config}) => toBucketName(OBJECT, config.name)).length
   const counts = {
     stream: found.length - buckets - stores,
     consumer: found.flatMap(({consumers}) => consumers).length,
@@ -39,10 +39,10 @@ export function describeStored(found: Stored[]): string {
  * @returns the streams in the order of their names, and the names of all streams
  * @throws NotFoundError (3) for a missing name; CliError (9) that names the streams and consumers without an answer
  */
-export async function readStored(api: JetStreamApi, names: string[]): Promise<{found: Stored[]; all: string[]}> {
+export async function readStored(api: JetStreamApi, names: string[]): Promise<{found: StoredAsset[]; all: string[]}> {
   const listing = await listAtLeast(api, names)
   const forms = (stream: string) => {
-    const buckets = [KV, OBJECT].flatMap((kind) => bucketOf(kind, stream) ?? [])
+    const buckets = [KV, OBJECT].flatMap((kind) => toBucketName(kind, stream) ?? [])
     return [stream, ...buckets]
   }
   // The server itself creates streams with the prefix `$MQTT_`, for MQTT clients.
@@ -58,7 +58,7 @@ export async function readStored(api: JetStreamApi, names: string[]): Promise<{f
   const found = listing.items
     .filter(({config}) => isChosen(config.name) && !isTemporary(config))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
-    .map(({config, state}) => ({config, count: state.consumer_count, consumers: [] as Stored['consumers']}))
+    .map(({config, state}) => ({config, count: state.consumer_count, consumers: [] as StoredAsset['consumers']}))
   await forEachConcurrently(found, REQUESTS, async (stored) => {
     const {name: stream} = stored.config
     if (stored.count === 0) return

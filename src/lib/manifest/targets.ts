@@ -1,13 +1,13 @@
 import {UsageError} from '../errors.ts'
 import {maskUrls} from '../secrets.ts'
-import type {Entry} from '../yaml.ts'
-import {readText, type Source} from './values.ts'
+import type {YamlEntry} from '../yaml.ts'
+import {readText, type FileSource} from './values.ts'
 
 /** Fields of manifests for Kubernetes that determine how the controller connects. */
 export const CONNECTION = ['account', 'servers', 'jsDomain', 'creds', 'nkey', 'tls', 'tlsFirst'] as const
 
 /** The connection of a resource; without fields that are empty. */
-export type Target = {[field in (typeof CONNECTION)[number]]?: string}
+export type FileTarget = {[field in (typeof CONNECTION)[number]]?: string}
 
 /** Fields whose values differ only for different servers or accounts, with their names for errors. */
 const PLACES = {
@@ -18,7 +18,7 @@ const PLACES = {
 } as const
 
 /** Reads how the controller would connect for a resource. */
-export function readTarget(source: Source, entries: Map<string, Entry>): Target {
+export function readTarget(source: FileSource, entries: Map<string, YamlEntry>): FileTarget {
   const {document} = source
   const textOf = (name: string): string => {
     const entry = entries.get(name)
@@ -32,7 +32,7 @@ export function readTarget(source: Source, entries: Map<string, Entry>): Target 
   return Object.fromEntries(texts.filter(([, text]) => text !== ''))
 }
 
-type Located = {target?: Target; place: string}
+type Located = {target?: FileTarget; place: string}
 
 /**
  * Selects the manifests for an account, and everything that is not a manifest for Kubernetes.
@@ -64,7 +64,7 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
 }
 
 /** The different values of a field, each with the place of the first. */
-function placesOf(found: Located[], read: (target: Target) => string | undefined): Map<string, string> {
+function placesOf(found: Located[], read: (target: FileTarget) => string | undefined): Map<string, string> {
   const places = new Map<string, string>()
   for (const {target, place} of found) {
     const value = target && read(target)

@@ -1,18 +1,18 @@
 import {isInteger} from '../integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
-import {bucketOf, KV, OBJECT} from '../jetstream/bucket/kind.ts'
-import {type Fields, isZero, type Kind} from '../jetstream/config/fields.ts'
+import {toBucketName, KV, OBJECT} from '../jetstream/bucket/kind.ts'
+import {type Fields, isZero, type FieldKind} from '../jetstream/config/fields.ts'
 import {newStream} from '../jetstream/config/stream-fields.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
 import {formatNanoseconds, GO_UNITS} from '../units.ts'
-import {type Asset, titleOf} from './defaults.ts'
+import {type Asset, formatAssetTitle} from './defaults.ts'
 import {essential} from './essential.ts'
-import {placeOf, shortOrigin} from './export.ts'
+import {findFileSection, shortOrigin} from './export.ts'
 import {type FindProtection, keepProtection} from './export-replaced.ts'
 import {PROTECTION, RESOURCES, type Resource, type ResourceKind, VERSION} from './kubernetes-fields.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
 import {resourceNames} from './resource-names.ts'
-import type {Stored} from './stored.ts'
+import type {StoredAsset} from './stored.ts'
 import {CONNECTION} from './targets.ts'
 import {writeProtection} from './values.ts'
 
@@ -26,8 +26,8 @@ type Names = {[kind in Exclude<ResourceKind, 'Consumer'>]: Map<string, string>}
 export function manifestNames(all: string[]): Names {
   return {
     Stream: resourceNames(all),
-    KeyValue: resourceNames(all.flatMap((stream) => bucketOf(KV, stream) ?? [])),
-    ObjectStore: resourceNames(all.flatMap((stream) => bucketOf(OBJECT, stream) ?? [])),
+    KeyValue: resourceNames(all.flatMap((stream) => toBucketName(KV, stream) ?? [])),
+    ObjectStore: resourceNames(all.flatMap((stream) => toBucketName(OBJECT, stream) ?? [])),
   }
 }
 
@@ -44,7 +44,7 @@ type Options = {
  * @param warn receives a warning about settings that are lost, because the controller has no field for them
  */
 export function toManifests(
-  found: Stored[],
+  found: StoredAsset[],
   names: Names,
   warn: (text: string) => void,
   {domain, findProtection = keepProtection([])}: Options = {},
@@ -63,7 +63,7 @@ export function toManifests(
       ),
     ]
     for (const {asset, lost} of described)
-      if (lost.length > 0) warn(`WARNING: ${titleOf(asset)}: the controller has no field for ${lost.join(', ')}`)
+      if (lost.length > 0) warn(`WARNING: ${formatAssetTitle(asset)}: the controller has no field for ${lost.join(', ')}`)
     return described.map(({asset, config, manifest}) => {
       const protection = writeProtection(findProtection(asset, config), PROTECTION)
       return {...manifest, spec: {...manifest.spec, ...protection, ...(domain && {jsDomain: domain})}}
@@ -76,7 +76,7 @@ type Described = {asset: Asset; config: Json; manifest: Manifest; lost: string[]
 /** Returns undefined if the controller would create another configuration from a KeyValue or ObjectStore. */
 function describeBucket(config: StreamConfig, names: Names): Described | undefined {
   const {name: stream, mirror, sources} = config
-  const {section, name: bucket} = placeOf(config)
+  const {section, name: bucket} = findFileSection(config)
   if (section === 'streams') return undefined
   const kind = section === 'buckets' ? 'KeyValue' : 'ObjectStore'
   const described = describe(kind, {stream}, config, {name: names[kind].get(bucket)!})
@@ -150,7 +150,7 @@ function specOf(config: Json, fields: Fields, resource: Resource, lost: string[]
   return spec
 }
 
-function convertValue(value: unknown, kind: Kind, inner: (object: Json, fields: Fields) => Json): unknown {
+function convertValue(value: unknown, kind: FieldKind, inner: (object: Json, fields: Fields) => Json): unknown {
   const duration = (time: unknown) => (isInteger(time) ? formatNanoseconds(time, GO_UNITS) : time)
   if (kind === 'duration') return duration(value)
   if (kind === 'durations' && Array.isArray(value)) return value.map(duration)

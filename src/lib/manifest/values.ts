@@ -2,17 +2,17 @@ import {UsageError} from '../errors.ts'
 import {readDurationLimit} from '../flags.ts'
 import {type Integer, isInteger, parseInteger} from '../integers.ts'
 import type {Json} from '../jetstream/api.ts'
-import {type Field, type Fields, type Kind, valueFaults} from '../jetstream/config/fields.ts'
+import {type Field, type Fields, type FieldKind, valueFaults} from '../jetstream/config/fields.ts'
 import {checkSubject} from '../message/subject.ts'
 import {quote} from '../secrets.ts'
 import {formatNanoseconds, parseBytes, parseCount, toRfc3339} from '../units.ts'
-import type {Entry, Value, YamlDocument} from '../yaml.ts'
+import type {YamlEntry, YamlValue, YamlDocument} from '../yaml.ts'
 
 /** The fields by the names that a file uses for them. A path such as `external.api` is a field of an object. */
 export type Dialect = (fields: Fields) => Map<string, string>
 
 /** Creates a dialect that computes the names of each table of fields once. */
-export function dialectOf(namesOf: (fields: Fields) => {[written: string]: string}): Dialect {
+export function createDialect(namesOf: (fields: Fields) => {[written: string]: string}): Dialect {
   const known = new WeakMap<Fields, Map<string, string>>()
   return (fields) => {
     const names = known.get(fields) ?? new Map(Object.entries(namesOf(fields)))
@@ -21,7 +21,7 @@ export function dialectOf(namesOf: (fields: Fields) => {[written: string]: strin
   }
 }
 
-export type Source = {
+export type FileSource = {
   document: YamlDocument
   dialect: Dialect
   /** Variables to insert. */
@@ -41,8 +41,8 @@ export type Protection = {preventUpdate?: boolean; preventDelete?: boolean}
  * @param names of both fields in this format
  */
 export function readProtection(
-  source: Source,
-  entries: Map<string, Entry>,
+  source: FileSource,
+  entries: Map<string, YamlEntry>,
   [update, remove]: readonly [string, string],
 ): Protection {
   const read = (name: string) => {
@@ -72,8 +72,8 @@ export function writeProtection(
  * @param others keys that the caller reads
  */
 export function readFields(
-  source: Source,
-  value: Value,
+  source: FileSource,
+  value: YamlValue,
   fields: Fields,
   what: string,
   others: readonly string[] = [],
@@ -107,7 +107,7 @@ const SUBJECTS = ['subjects', ...FILTERS]
 const NEVER_EMPTY = [...SUBJECTS, 'discard', 'max_msgs_per_subject']
 
 /** Adds an error if the value is missing, or is an empty text, also after its variables are inserted. */
-function refuseBlank(source: Source, entry: Entry): boolean {
+function refuseBlank(source: FileSource, entry: YamlEntry): boolean {
   const {document} = source
   const {key, at} = entry
   if (document.isList(entry) || document.isMapping(entry)) return false
@@ -117,7 +117,7 @@ function refuseBlank(source: Source, entry: Entry): boolean {
 }
 
 /** Returns undefined and adds an error if the value is invalid. @param name of the field in the API */
-function readField(source: Source, entry: Entry, name: string, {kind}: Field): unknown {
+function readField(source: FileSource, entry: YamlEntry, name: string, {kind}: Field): unknown {
   const {document} = source
   const {key} = entry
   // A filter that is empty in the file itself, and not because of a variable, is how other tools write no filter.
@@ -130,7 +130,7 @@ function readField(source: Source, entry: Entry, name: string, {kind}: Field): u
 }
 
 /** Adds an error for a subject that a server refuses, or that was probably meant as several subjects. */
-function checkWritten({document, notice}: Source, entry: Entry, subject: unknown): void {
+function checkWritten({document, notice}: FileSource, entry: YamlEntry, subject: unknown): void {
   const {key, at} = entry
   // Other values were reported already.
   if (typeof subject !== 'string' || subject === '') return
@@ -146,7 +146,7 @@ function checkWritten({document, notice}: Source, entry: Entry, subject: unknown
   }
 }
 
-function readValue(source: Source, value: Value, kind: Kind, name: string): unknown {
+function readValue(source: FileSource, value: YamlValue, kind: FieldKind, name: string): unknown {
   const {document} = source
   if (kind === 'notes') {
     const notes = [...document.entries(value, name).values()]
@@ -160,7 +160,7 @@ function readValue(source: Source, value: Value, kind: Kind, name: string): unkn
 }
 
 /** Reads a list, which can be written as one text: `a, b`. */
-function readList(source: Source, value: Value, kind: 'texts' | 'durations', name: string): unknown[] {
+function readList(source: FileSource, value: YamlValue, kind: 'texts' | 'durations', name: string): unknown[] {
   const {document} = source
   const item = kind === 'texts' ? 'text' : 'duration'
   if (!document.isList(value)) {
@@ -175,7 +175,7 @@ function readList(source: Source, value: Value, kind: 'texts' | 'durations', nam
 }
 
 /** Reads an object. The name of a stream is enough for a mirror or source. */
-function readObject(source: Source, value: Value, fields: Fields, name: string): Json {
+function readObject(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
   const {document} = source
   const isName = fields.name && !document.isMapping(value) && !document.isList(value)
   const read = isName ? {name: readScalar(source, value, 'name', name)} : readFields(source, value, fields, name)
@@ -185,14 +185,14 @@ function readObject(source: Source, value: Value, fields: Fields, name: string):
 }
 
 /** Reads a single value. Empty means null, except for a text. */
-function readScalar(source: Source, value: Value, kind: Kind, name: string): unknown {
+function readScalar(source: FileSource, value: YamlValue, kind: FieldKind, name: string): unknown {
   if (source.document.isNull(value)) return null
   const text = readText(source, value, name)
   if (text === undefined || kind === 'text' || kind === 'name') return text && checked(source, value, text, kind, name)
   return text.trim() === '' ? null : convertChecked(source, value, text.trim(), kind, name)
 }
 
-function convertChecked(source: Source, value: Value, text: string, kind: Kind, name: string): unknown {
+function convertChecked(source: FileSource, value: YamlValue, text: string, kind: FieldKind, name: string): unknown {
   const problem = ambiguity(source, text, kind)
   if (kind === 'time' && toRfc3339(text) && !hasZone(text))
     source.notice(`${name}: ${text} has no time zone and is read as local time; write it like 2026-01-02T03:04:05Z`)
@@ -201,7 +201,7 @@ function convertChecked(source: Source, value: Value, text: string, kind: Kind, 
   return undefined
 }
 
-function checked({document}: Source, {at}: Value, read: unknown, kind: Kind, name: string): unknown {
+function checked({document}: FileSource, {at}: YamlValue, read: unknown, kind: FieldKind, name: string): unknown {
   const faults = valueFaults(read, kind, name)
   for (const fault of faults) document.fault(at, fault)
   return faults.length === 0 ? read : undefined
@@ -216,7 +216,7 @@ const MIN_NANOSECONDS = 100_000_000
 const hasZone = (time: string) => /(Z|[+-]\d\d:?\d\d)$/i.test(time.slice('2026-01-02'.length))
 
 /** Describes why a value is probably meant differently than it would be read. */
-function ambiguity({document}: Source, text: string, kind: Kind): string | undefined {
+function ambiguity({document}: FileSource, text: string, kind: FieldKind): string | undefined {
   if (kind === 'duration') {
     const number = parseInteger(text)
     if (number === undefined || number <= 0 || number >= MIN_NANOSECONDS || document.isJson) return undefined
@@ -228,7 +228,7 @@ function ambiguity({document}: Source, text: string, kind: Kind): string | undef
   return undefined
 }
 
-function convert(written: string, kind: Kind): unknown {
+function convert(written: string, kind: FieldKind): unknown {
   const text = /^unlimited$/i.test(written) ? '-1' : written
   if (kind === 'flag') return /^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined
   if (kind === 'duration') return text === '-1' ? 0 : (parseInteger(text) ?? readDurationLimit(text))
@@ -257,8 +257,8 @@ const PROSE = /^(description$|metadata\.|keys\.)/
  * programs.
  */
 export function readText(
-  {document, env, isForeign}: Pick<Source, 'document' | 'env' | 'isForeign'>,
-  value: Value,
+  {document, env, isForeign}: Pick<FileSource, 'document' | 'env' | 'isForeign'>,
+  value: YamlValue,
   name: string,
 ): string | undefined {
   const text = document.text(value, name, {mayBeEmpty: true})
@@ -289,7 +289,7 @@ function formatBytes(size: Integer): string | Integer {
 }
 
 /** Formats a duration or size as in files, and returns other values unchanged. */
-export function withUnit(value: unknown, kind: Kind | undefined): unknown {
+export function withUnit(value: unknown, kind: FieldKind | undefined): unknown {
   const duration = (time: unknown) => (isInteger(time) ? formatNanoseconds(time) : time)
   if (kind === 'duration') return duration(value)
   if (kind === 'durations' && Array.isArray(value)) return value.map(duration)

@@ -9,7 +9,7 @@ import {readBody, readLines, readObjects, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
 import {compileHeaders, compileTemplate, type HeaderTemplates, literal, type Template} from './templates.ts'
 
-export type Numbered = Outgoing & {
+export type NumberedOutgoing = Outgoing & {
   /** The number of its line or record, or of the copy, from 1. */
   number: number
   /** When it was recorded, in milliseconds since the epoch; only with `timed`. */
@@ -94,7 +94,7 @@ export class Composer {
    *
    * @param skip called for invalid lines or records, which are then skipped; without it, their errors are thrown
    */
-  *messages(bodies: Body[], count: number, skip?: (error: CliError, number: number) => void): Generator<Numbered> {
+  *messages(bodies: Body[], count: number, skip?: (error: CliError, number: number) => void): Generator<NumberedOutgoing> {
     for (const body of bodies) {
       this.taken++
       for (let n = 1; n <= count; n++) {

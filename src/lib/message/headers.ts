@@ -52,7 +52,7 @@ export function toBytes(text: string): Buffer {
 }
 
 /** The headers of a nats.js message, with their original order and case; undefined if it has none. */
-export function headersOf(msg: Msg): HeaderList | undefined {
+export function readMsgHeaders(msg: Msg): HeaderList | undefined {
   const block = headerBlock(msg)
   return block && decodeHeaders(block)
 }
@@ -118,5 +118,5 @@ export type Message = {
 }
 
 export function fromMsg(msg: Msg): Message {
-  return {subject: msg.subject, reply: msg.reply || undefined, headers: headersOf(msg), data: msg.data}
+  return {subject: msg.subject, reply: msg.reply || undefined, headers: readMsgHeaders(msg), data: msg.data}
 }

@@ -9,7 +9,7 @@ export type Outgoing = {subject: string; headers?: HeaderList; data: Uint8Array}
  *
  * @throws CliError when the message, its headers included, is larger than `limit` bytes
  */
-export function headerBlockOf({headers, data}: Outgoing, limit: number): Buffer | undefined {
+export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buffer | undefined {
   const block = encodeHeaders(headers)
   const size = data.length + (block?.length ?? 0)
   if (size <= limit) return block

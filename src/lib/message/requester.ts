@@ -6,7 +6,7 @@ import {after} from '../timer.ts'
 import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {fromMsg, type Message} from './headers.ts'
-import {headerBlockOf, type Outgoing} from './outgoing.ts'
+import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
 /** If the number of replies is unknown, stop after a silence of this many times the round trip of the last one. */
 export const SILENCE_FACTOR = 5
@@ -137,7 +137,7 @@ export class Requester {
   }
 
   private publish(request: Outgoing, reply: string): void {
-    const headers = encodedHeaders(headerBlockOf(request, this.nc.info!.max_payload))
+    const headers = encodedHeaders(createHeaderBlock(request, this.nc.info!.max_payload))
     this.nc.publish(request.subject, request.data, {reply, headers})
   }
 }

@@ -25,7 +25,7 @@ export type TemplateValues = {
   request?: {subject: string; data: Uint8Array}
 }
 
-export type Builtin = {kind: ValueKind; of: (values: TemplateValues) => Value}
+export type Builtin = {kind: ValueKind; of: (values: TemplateValues) => TemplateValue}
 
 /** The functions of a kind of templates. Those that take a text in quotes are functions here too. */
 export type Vocabulary = Record<string, Builtin | ((argument: string) => Builtin)>
@@ -93,7 +93,7 @@ export function timestamp(now: Date): string {
 
 const two = (n: number) => String(n).padStart(2, '0')
 
-export type Value = string | number | bigint
+export type TemplateValue = string | number | bigint
 
 export type ValueKind = 'text' | 'number'
 
@@ -102,7 +102,7 @@ const MAX_WIDTH = 1_000_000
 const DIRECTIVE = /%([-+ 0]*)(\d*)(?:\.(\d*))?(.|$)/gsu
 
 type Flags = {minus: boolean; plus: boolean; space: boolean; zero: boolean; precision: number | undefined}
-type Verb = {kinds: ValueKind[]; write: (value: Value, flags: Flags) => string}
+type Verb = {kinds: ValueKind[]; write: (value: TemplateValue, flags: Flags) => string}
 
 const upper = (text: string) => text.toUpperCase()
 const hex = (change: (digits: string) => string): Verb => ({
@@ -125,8 +125,8 @@ const VERBS: Record<string, Verb> = {
 }
 
 /** Compiles a format of Go's Printf for arguments of these kinds. @throws Error */
-export function compileFormat(format: string, kinds: ValueKind[]): (args: Value[]) => string {
-  const parts: (string | ((args: Value[]) => string))[] = []
+export function compileFormat(format: string, kinds: ValueKind[]): (args: TemplateValue[]) => string {
+  const parts: (string | ((args: TemplateValue[]) => string))[] = []
   let used = 0
   let rest = 0
   for (const match of format.matchAll(DIRECTIVE)) {

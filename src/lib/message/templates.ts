@@ -8,7 +8,7 @@ import {
   replyBuiltins,
   subjectToken,
   type TemplateValues,
-  type Value,
+  type TemplateValue,
   type ValueKind,
   type Vocabulary,
 } from './template-functions.ts'
@@ -82,9 +82,9 @@ export function compileHeaders(list: HeaderList, options: {templates: boolean; i
 }
 
 /** `fixed` is the value of a constant. */
-type Expression = Builtin & {fixed?: Value}
+type Expression = Builtin & {fixed?: TemplateValue}
 
-const fixed = (kind: ValueKind, value: Value): Expression => ({kind, fixed: value, of: () => value})
+const fixed = (kind: ValueKind, value: TemplateValue): Expression => ({kind, fixed: value, of: () => value})
 
 /** A string, a whole number, a name with or without a dot, or a sign, after white space. */
 const TOKEN = /\s*(?:("(?:[^"\\\n]|\\.)*")|`([^`]*)`|([-+]?\d+)(?![\w.])|\.?([A-Za-z_]\w*)|([()|]))/y

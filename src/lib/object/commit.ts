@@ -9,12 +9,12 @@ import {toJson} from '../json.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {
   chunkSubject,
-  chunksOf,
+  getChunkSubject,
   findStored,
   metaSubject,
   type ObjectMeta,
   removeChunks,
-  type Stored,
+  type StoredObject,
   type StoredMeta,
   storedAt,
 } from './meta.ts'
@@ -35,7 +35,7 @@ const ATTEMPTS = 2
 export async function commit(
   api: JetStreamApi,
   meta: ObjectMeta,
-  before: Pick<Stored, 'subject' | 'revision'> | undefined,
+  before: Pick<StoredObject, 'subject' | 'revision'> | undefined,
 ): Promise<StoredMeta> {
   const {bucket, name, nuid} = meta
   const expected = before?.revision ?? 0
@@ -90,7 +90,7 @@ export async function removeObject(
   announcement: Announcement,
 ): Promise<StoredMeta> {
   const {meta} = before
-  const chunks = chunksOf(meta)
+  const chunks = getChunkSubject(meta)
   const purge = async () => {
     if (chunks) await removeChunks(api, bucket, chunks, announcement)
   }

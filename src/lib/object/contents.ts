@@ -1,5 +1,5 @@
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {OBJECT, ofBucket, streamOf} from '../jetstream/bucket/kind.ts'
+import {OBJECT, ofBucket, toStreamName} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {followNewest, readNewest} from '../jetstream/newest.ts'
 import {writeMessages} from '../jetstream/output.ts'
@@ -17,7 +17,7 @@ import {
   metaSubjects,
   readMeta,
   removeChunks,
-  type Stored,
+  type StoredObject,
   type StoredMeta,
 } from './meta.ts'
 
@@ -27,18 +27,18 @@ export type Contents = {
   /** Objects and links, in the order in which they were stored. */
   live: StoredMeta[]
   deleted: StoredMeta[]
-  broken: Stored[]
+  broken: StoredObject[]
 }
 
 /** Reads the newest metadata of all objects. @throws NotFoundError (3) if there is no such bucket; as readNewest */
 export async function readContents(api: JetStreamApi, bucket: string, warn: Warn): Promise<Contents> {
-  const found = new Map<string, Stored>()
+  const found = new Map<string, StoredObject>()
   const message: Receiver['message'] = (frame, delivered) => {
     const stored = readStored(bucket, frame, delivered)
     found.delete(stored.subject)
     found.set(stored.subject, stored)
   }
-  const slice = {stream: streamOf(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
+  const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
   const isKnown = (subject: string) => found.has(subject)
   await ofBucket(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
   const all = [...found.values()]
@@ -50,12 +50,12 @@ export async function readContents(api: JetStreamApi, bucket: string, warn: Warn
   }
 }
 
-function readStored(bucket: string, {subject, body}: Frame, {sequence, time}: Delivered): Stored {
+function readStored(bucket: string, {subject, body}: Frame, {sequence, time}: Delivered): StoredObject {
   const meta = readMeta(body)
   return {subject, meta: meta && {...meta, bucket}, revision: sequence, time: new Date(time).toISOString()}
 }
 
-export const isRead = (stored: Stored): stored is StoredMeta => stored.meta !== undefined
+export const isRead = (stored: StoredObject): stored is StoredMeta => stored.meta !== undefined
 
 /** @throws CliError (9) that names the broken metadata; `result` is the readable part */
 export function refuseBroken(bucket: string, {broken}: Contents, result: unknown): void {
@@ -81,7 +81,7 @@ export const ABANDONED = 24 * 3_600_000
  * @throws as readContents
  */
 export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn) {
-  const stream = streamOf(OBJECT, bucket)
+  const stream = toStreamName(OBJECT, bucket)
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile would seem to have no
   // object.
   const subjects = await ofBucket(OBJECT, bucket, streamSubjects(api, stream, chunkSubject(bucket, '*')))
@@ -135,10 +135,10 @@ export async function watchObjects(
   api: JetStreamApi,
   bucket: string,
   output: OutputStream,
-  show: (stored: Stored) => void,
+  show: (stored: StoredObject) => void,
   context: ReadContext,
 ): Promise<void> {
-  const stream = streamOf(OBJECT, bucket)
+  const stream = toStreamName(OBJECT, bucket)
   const {end} = await ofBucket(OBJECT, bucket, currentEnd(api, stream, context.warn))
   const slice = {stream, subjects: [metaSubjects(bucket)]}
   await writeMessages(

@@ -11,14 +11,14 @@ import {partialPath} from '../partial-file.ts'
 import {nameFault, renameFile} from '../platform.ts'
 import {quote} from '../secrets.ts'
 import {parseTime} from '../units.ts'
-import {chunksOf, findObject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {getChunkSubject, findObject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {
   CorruptError,
   completeChunks,
   type ReadHooks,
   ReplacedError,
   readObject,
-  type Sink,
+  type ChunkSink,
   writeOutput,
 } from './read.ts'
 
@@ -34,7 +34,7 @@ type GetOptions = {
 }
 
 /** Where to write an object: an absolute path, with the status of the existing file. */
-export type Target = {path: string; stats: Stats | undefined}
+export type DownloadTarget = {path: string; stats: Stats | undefined}
 
 /**
  * Finds the file for an object.
@@ -42,7 +42,7 @@ export type Target = {path: string; stats: Stats | undefined}
  * @param output the path given by the user; by default, the last part of the object's name in the working directory
  * @throws UsageError for an invalid name, or a folder; CliError if the folder of the file does not exist
  */
-export function findTarget(name: string, output: string | undefined): Target {
+export function findTarget(name: string, output: string | undefined): DownloadTarget {
   const base = output ?? posix.basename(name)
   if (output === undefined) {
     const fault = nameFault(base)
@@ -71,7 +71,7 @@ export function findTarget(name: string, output: string | undefined): Target {
 export async function getFile(
   api: JetStreamApi,
   found: StoredMeta,
-  target: Target,
+  target: DownloadTarget,
   options: GetOptions,
   hooks: ReadHooks,
 ): Promise<StoredMeta> {
@@ -101,13 +101,13 @@ async function withFile(path: string, flags: string | number, work: (file: FileH
 }
 
 /** Writes to a temporary file, or to the part of an interrupted download, and renames it when it is complete. */
-async function download(api: JetStreamApi, stored: StoredMeta, target: Target, options: GetOptions, hooks: ReadHooks) {
+async function download(api: JetStreamApi, stored: StoredMeta, target: DownloadTarget, options: GetOptions, hooks: ReadHooks) {
   const {meta} = stored
   const {resume = false, ignoreDigest} = options
   // A symbolic link is kept, and its target replaced.
   const path = await realpath(target.path).catch(() => target.path)
   // Checks the nuid, which becomes part of a file name.
-  chunksOf(meta)
+  getChunkSubject(meta)
   const partial = resume && meta.nuid ? `${path}.${meta.nuid}.part` : partialPath(path)
   if (resume) await removeOldParts(path, partial, hooks)
   // A signal can end the program without running `catch`.
@@ -117,7 +117,7 @@ async function download(api: JetStreamApi, stored: StoredMeta, target: Target, o
     await withFile(partial, resume ? O_RDWR | O_CREAT | O_APPEND : 'wx', async (file) => {
       const resumed = resume ? await resumePart(api, stored, file, hooks) : undefined
       // Writing in another thread would need a copy, which takes longer.
-      const sink: Sink = {write: (bytes) => writeFully(file.fd, bytes)}
+      const sink: ChunkSink = {write: (bytes) => writeFully(file.fd, bytes)}
       await readObject(api, stored, sink, {resumed, ignoreDigest}, hooks)
     })
     if (target.stats) await chmod(partial, target.stats.mode & 0o7777).catch(() => {})

@@ -2,7 +2,7 @@ import {posix} from 'node:path'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
 import {type Integer, isInteger} from '../integers.ts'
 import {ifPermitted, isObject, type JetStreamApi, type Json, tryJson} from '../jetstream/api.ts'
-import {OBJECT, ofBucket, streamOf} from '../jetstream/bucket/kind.ts'
+import {OBJECT, ofBucket, toStreamName} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {purgeStream} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
@@ -36,7 +36,7 @@ export const MODIFIED = '_nats.mtime'
 export type StoredMeta = {subject: string; meta: ObjectMeta; revision: Integer; time: string}
 
 /** The same, without `meta` if it cannot be read. */
-export type Stored = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
+export type StoredObject = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
 
 const toBase64Url = (bytes: Uint8Array): string =>
   Buffer.from(bytes).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
@@ -84,7 +84,7 @@ export function readMeta(body: Uint8Array): ObjectMeta | undefined {
  *
  * @throws NotFoundError (3) for a missing bucket
  */
-export async function findStored(api: JetStreamApi, bucket: string, name: string): Promise<Stored | undefined> {
+export async function findStored(api: JetStreamApi, bucket: string, name: string): Promise<StoredObject | undefined> {
   const stored = await storedAt(api, bucket, metaSubject(bucket, name))
   // Only names with characters from Latin-1 outside ASCII have another subject in nats.js.
   if ((stored && !stored.meta?.deleted) || !/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) return stored
@@ -93,9 +93,9 @@ export async function findStored(api: JetStreamApi, bucket: string, name: string
 }
 
 /** The newest metadata on a subject according to the leader; undefined if there is none. */
-export async function storedAt(api: JetStreamApi, bucket: string, subject: string): Promise<Stored | undefined> {
+export async function storedAt(api: JetStreamApi, bucket: string, subject: string): Promise<StoredObject | undefined> {
   const query = {last_by_subj: subject}
-  const stored = await ofBucket(OBJECT, bucket, getMessage(api, streamOf(OBJECT, bucket), query))
+  const stored = await ofBucket(OBJECT, bucket, getMessage(api, toStreamName(OBJECT, bucket), query))
   if (!stored) return undefined
   const meta = readMeta(Buffer.from(stored.data ?? '', 'base64'))
   return {subject, meta: meta && {...meta, bucket}, revision: stored.seq, time: stored.time}
@@ -115,11 +115,11 @@ export async function findMeta(api: JetStreamApi, bucket: string, name: string):
 }
 
 /** The error (9) for metadata that cannot be read. @param result the readable part */
-export function brokenMetadata(bucket: string, broken: Stored[], result?: unknown): CliError {
+export function brokenMetadata(bucket: string, broken: StoredObject[], result?: unknown): CliError {
   const names = broken.map(({subject}) => quote(Buffer.from(subject.split('.').at(-1)!, 'base64url').toString()))
   return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
     exitCode: ExitCode.Partial,
-    hint: `look at it: nats stream get ${streamOf(OBJECT, bucket)} --last-for '${broken[0]!.subject}'`,
+    hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0]!.subject}'`,
     result,
   })
 }
@@ -142,7 +142,7 @@ export function readDigest(text: string | undefined): Buffer | undefined {
  *
  * @throws CliError (9) for a nuid that could refer to the chunks of other objects
  */
-export function chunksOf({bucket, nuid, name}: ObjectMeta): string | undefined {
+export function getChunkSubject({bucket, nuid, name}: ObjectMeta): string | undefined {
   if (nuid === '') return undefined
   if (/^[\w-]+$/.test(nuid)) return chunkSubject(bucket, nuid)
   throw new CliError(`the metadata of ${quote(name)} is damaged: its nuid is ${quote(nuid)}`, {
@@ -158,7 +158,7 @@ export async function removeChunks(
   announcement: Announcement,
   timeout = api.timeout,
 ) {
-  const stream = streamOf(OBJECT, bucket)
+  const stream = toStreamName(OBJECT, bucket)
   try {
     await purgeStream(api, stream, {filter: subject}, announcement, {timeout, canRepeat: true})
   } catch (error) {
@@ -178,7 +178,7 @@ export class ChunksRemovedError extends CliError {}
  * @throws ChunksRemovedError unless the subject has this number of chunks, or the user is not permitted to count them
  */
 export async function checkChunks(api: JetStreamApi, bucket: string, subject: string, chunks: number): Promise<void> {
-  const found = await ifPermitted(streamSubjects(api, streamOf(OBJECT, bucket), subject))
+  const found = await ifPermitted(streamSubjects(api, toStreamName(OBJECT, bucket), subject))
   const stored = found?.[0]?.messages ?? 0
   if (found && stored !== chunks)
     throw new ChunksRemovedError(

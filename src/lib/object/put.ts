@@ -9,15 +9,15 @@ import {
   ChunksRemovedError,
   checkChunks,
   chunkSubject,
-  chunksOf,
+  getChunkSubject,
   MODIFIED,
   type ObjectMeta,
   removeChunks,
-  type Stored,
+  type StoredObject,
   type StoredMeta,
 } from './meta.ts'
 import {chunkSender, OutOfOrderError, type Sent} from './send.ts'
-import type {Source} from './source.ts'
+import type {UploadSource} from './source.ts'
 
 /** The default of all clients. */
 const CHUNK_BYTES = 128 * 1024
@@ -35,7 +35,7 @@ type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' 
   /** In bytes; undefined or 0 for the default. */
   chunkSize?: number
   /** What is stored under the name. It is replaced only if it has not changed. */
-  before?: Pick<Stored, 'subject' | 'revision' | 'meta'>
+  before?: Pick<StoredObject, 'subject' | 'revision' | 'meta'>
 }
 
 type PutHooks = {
@@ -69,7 +69,7 @@ const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, Chun
  * @throws UsageError as checkChunkSize; CliError if the bucket is full (1), the name has changed (8), or chunks of the
  *   replaced object remain (9); as Source.read
  */
-export async function putObject(api: JetStreamApi, source: Source, object: NewObject, hooks: PutHooks) {
+export async function putObject(api: JetStreamApi, source: UploadSource, object: NewObject, hooks: PutHooks) {
   const chunkSize = checkChunkSize(api, object.chunkSize)
   /** Subjects of failed attempts whose chunks could not be removed yet. */
   const remaining = new Set<string>()
@@ -89,7 +89,7 @@ export async function putObject(api: JetStreamApi, source: Source, object: NewOb
 
 async function putOnce(
   api: JetStreamApi,
-  source: Source,
+  source: UploadSource,
   object: NewObject & {chunkSize: number},
   {announcement, signal, progress = () => {}, warn}: PutHooks,
   remaining: Set<string>,
@@ -134,7 +134,7 @@ async function removeReplaced(
   const {bucket, name} = stored.meta
   let subject: string | undefined
   try {
-    subject = chunksOf(old)
+    subject = getChunkSubject(old)
   } catch {
     // Damaged metadata could refer to the chunks of other objects.
   }

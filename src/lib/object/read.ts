@@ -2,24 +2,24 @@ import {createHash, type Hash} from 'node:crypto'
 import {CliError, ExitCode} from '../errors.ts'
 import {type Integer, plus} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {OBJECT, streamOf} from '../jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName} from '../jetstream/bucket/kind.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import {decodeHeaders, omittedSize} from '../message/headers.ts'
 import {counted} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {chunksOf, findStored, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {getChunkSubject, findStored, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
 /** Receives the bytes of an object, which are only valid during the call. */
-export interface Sink {
+export interface ChunkSink {
   write(bytes: Buffer): void
   /** Pending while the sink accepts no more bytes. Rejects if writing fails. */
   readonly busy?: Promise<void> | undefined
 }
 
 /** The part of an object that was read, up to the end of a chunk. */
-export type Progress = {size: number; chunks: number; sequence: Integer}
-export type Resumed = {progress: Progress; hash: Hash}
+export type ReadProgress = {size: number; chunks: number; sequence: Integer}
+export type Resumed = {progress: ReadProgress; hash: Hash}
 
 export type ReadHooks = {
   signal: AbortSignal
@@ -46,7 +46,7 @@ export class ReplacedError extends CliError {}
 export async function readObject(
   api: JetStreamApi,
   stored: StoredMeta,
-  sink: Sink,
+  sink: ChunkSink,
   {ignoreDigest, resumed}: {ignoreDigest?: boolean; resumed?: Resumed},
   {signal, warn, progress = () => {}}: ReadHooks,
 ): Promise<void> {
@@ -80,7 +80,7 @@ export async function readObject(
 
 /** Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks are read. */
 export async function completeChunks(api: JetStreamApi, stored: StoredMeta, size: number, hooks: ReadHooks) {
-  const complete: Progress = {size: 0, chunks: 0, sequence: 0}
+  const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
   const message: Receiver['message'] = (frame, {sequence}) => {
     const next = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
     if (next > size) return true
@@ -100,9 +100,9 @@ async function readChunks(
   {signal, warn}: ReadHooks,
   headersOnly = false,
 ): Promise<void> {
-  const subject = chunksOf(meta)
+  const subject = getChunkSubject(meta)
   if (!subject) return
-  const stream = streamOf(OBJECT, meta.bucket)
+  const stream = toStreamName(OBJECT, meta.bucket)
   // The metadata is stored after the last chunk.
   const range = {start: {sequence: plus(after, 1)}, end: revision}
   await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {warn, interrupt: signal})
@@ -130,9 +130,9 @@ function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptE
  * Runs `read` with a sink that writes to stdout, or to another pipe or device. What was written before an error is
  * kept.
  */
-export async function writeOutput(read: (sink: Sink) => Promise<void>, fd = 1): Promise<void> {
+export async function writeOutput(read: (sink: ChunkSink) => Promise<void>, fd = 1): Promise<void> {
   const output = new OutputStream(fd)
-  const sink: Sink = {
+  const sink: ChunkSink = {
     write: (bytes) => output.write(bytes),
     get busy() {
       // Small objects are also written soon, not only when a block is full.

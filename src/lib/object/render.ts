@@ -1,4 +1,4 @@
-import {bucketOf, OBJECT} from '../jetstream/bucket/kind.ts'
+import {toBucketName, OBJECT} from '../jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../jetstream/bucket/render.ts'
 import {limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
@@ -49,7 +49,7 @@ export function renderObjectStoreInfo(info: StreamInfo, counts?: Counts): string
 function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
   const metadata = metadataRows(config).map(([key, value]) => `${key}: ${value}`)
   return [
-    ['Bucket Name', bucketOf(OBJECT, config.name)],
+    ['Bucket Name', toBucketName(OBJECT, config.name)],
     ['Description', config.description || undefined],
     ['Replicas', number(config.num_replicas ?? 1)],
     ['TTL', limit(config.max_age, span)],

@@ -7,13 +7,13 @@ import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
 import type {HeaderList} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {writeDigest} from './meta.ts'
-import {type Block, Blocks, type Source} from './source.ts'
+import {type UploadBlock, Blocks, type UploadSource} from './source.ts'
 
 /** Maximum size of the header with the ID of a chunk. */
 const ID_BYTES = 128
 
 export type Sent = {size: number; chunks: number; digest: string}
-type Chunk = Outgoing & {number: number; block: Block}
+type Chunk = Outgoing & {number: number; block: UploadBlock}
 
 /** The stream stored the chunks in another order. */
 export class OutOfOrderError extends CliError {
@@ -65,7 +65,7 @@ export function chunkSender(
    *
    * @throws CliError as soon as a chunk is refused or its outcome is unknown; as Source.read; the reason of the signal
    */
-  async function send(source: Source, progress: (stored: number) => void): Promise<Sent> {
+  async function send(source: UploadSource, progress: (stored: number) => void): Promise<Sent> {
     const hash = createHash('sha256')
     let size = 0
     for await (const block of source.read(blocks, signal)) {

@@ -6,7 +6,7 @@ import {isMissing} from '../files.ts'
 import {nanoTime} from '../units.ts'
 
 /** The content of a new object. */
-export interface Source {
+export interface UploadSource {
   /** Names the source in errors. */
   readonly what: string
   /** In bytes, if known. */
@@ -16,14 +16,14 @@ export interface Source {
   /** Whether it can be read again from the beginning. */
   readonly isRepeatable: boolean
   /** Reads everything. All blocks but the last one are full. The caller returns them with `giveBack`. */
-  read(blocks: Blocks, signal: AbortSignal): AsyncGenerator<Block>
+  read(blocks: Blocks, signal: AbortSignal): AsyncGenerator<UploadBlock>
   close(): Promise<void>
 }
 
 const BLOCK_BYTES = 2 * 1024 * 1024
 
 /** A large buffer that is filled once and sent in pieces. */
-export type Block = {
+export type UploadBlock = {
   readonly buffer: Buffer
   /** The number of bytes in it. */
   size: number
@@ -33,26 +33,26 @@ export type Block = {
 
 /** Blocks that are reused, so that memory does not grow with the object. Each holds complete chunks. */
 export class Blocks {
-  private readonly unused: Block[] = []
+  private readonly unused: UploadBlock[] = []
   private readonly bytes: number
-  private open: Block | undefined
+  private open: UploadBlock | undefined
 
   constructor(chunkSize: number) {
     this.bytes = Math.max(1, Math.floor(BLOCK_BYTES / chunkSize)) * chunkSize
   }
 
-  take(): Block {
+  take(): UploadBlock {
     const block = this.unused.pop() ?? {buffer: Buffer.allocUnsafeSlow(this.bytes), size: 0, pieces: 0}
     block.size = 0
     return block
   }
 
-  giveBack(block: Block): void {
+  giveBack(block: UploadBlock): void {
     this.unused.push(block)
   }
 
   /** Copies bytes into blocks, and returns the full ones. */
-  *fill(bytes: Uint8Array): Generator<Block> {
+  *fill(bytes: Uint8Array): Generator<UploadBlock> {
     for (let at = 0; at < bytes.length; ) {
       this.open ??= this.take()
       const block = this.open
@@ -67,7 +67,7 @@ export class Blocks {
   }
 
   /** Returns the last block, which is not full, if there is one. */
-  rest(): Block[] {
+  rest(): UploadBlock[] {
     const {open} = this
     this.open = undefined
     return open ? [open] : []
@@ -75,7 +75,7 @@ export class Blocks {
 }
 
 /** @throws UsageError if the file does not exist; CliError if it cannot be read */
-export async function openSource(path: string): Promise<Source> {
+export async function openSource(path: string): Promise<UploadSource> {
   const file = await open(path, 'r').catch((error) => {
     throw isMissing(error) ? new UsageError(`the file ${path} does not exist`) : error
   })
@@ -91,10 +91,10 @@ export async function openSource(path: string): Promise<Source> {
   }
 }
 
-function fileSource(what: string, file: FileHandle, opened: BigIntStats): Source {
+function fileSource(what: string, file: FileHandle, opened: BigIntStats): UploadSource {
   let before = opened
 
-  async function readBlock(block: Block, at: number): Promise<Block> {
+  async function readBlock(block: UploadBlock, at: number): Promise<UploadBlock> {
     const {buffer} = block
     for (;;) {
       const {bytesRead} = await file.read(buffer, block.size, buffer.length - block.size, at + block.size)
@@ -104,7 +104,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Source
   }
 
   /** @throws CliError if the file was changed meanwhile */
-  async function* read(blocks: Blocks): AsyncGenerator<Block> {
+  async function* read(blocks: Blocks): AsyncGenerator<UploadBlock> {
     let at = 0
     // The next block is read while this one is digested and sent.
     let next = readBlock(blocks.take(), at)
@@ -133,7 +133,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Source
 }
 
 /** An input of unknown size that can be read only once. */
-export const pipeSource = (what: string, input: AsyncIterable<Uint8Array>): Source => ({
+export const pipeSource = (what: string, input: AsyncIterable<Uint8Array>): UploadSource => ({
   what,
   isRepeatable: false,
   async *read(blocks, signal) {

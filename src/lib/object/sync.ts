@@ -71,7 +71,7 @@ function locate(folder: string, name: string): {path: string; stats: Stats | und
 }
 
 /** A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one. */
-export type Action = {
+export type SyncAction = {
   action: 'put' | 'get' | 'delete'
   name: string
   size: number
@@ -83,7 +83,7 @@ export type Action = {
   problem?: unknown
 }
 
-export type SyncPlan = {actions: Action[]; unchanged: number}
+export type SyncPlan = {actions: SyncAction[]; unchanged: number}
 
 /** Plans how to make the bucket equal to the folder. */
 export async function planUpload(
@@ -159,12 +159,12 @@ type SyncHooks = {
   signal: AbortSignal
   warn(text: string): void
   /** Reports each action, with the error if it failed. */
-  done(action: Action, error?: unknown): void
+  done(action: SyncAction, error?: unknown): void
 }
 type Sides = {folder: string; bucket: string}
 
 /** Performs the planned actions, several at a time. */
-export async function carryOut(api: JetStreamApi, sides: Sides, actions: Action[], hooks: SyncHooks): Promise<void> {
+export async function carryOut(api: JetStreamApi, sides: Sides, actions: SyncAction[], hooks: SyncHooks): Promise<void> {
   let failure: unknown
   // The function never rejects, so that all transfers clean up before the connection is closed.
   await forEachConcurrently(actions, CONCURRENCY, async (action) => {
@@ -185,7 +185,7 @@ export async function carryOut(api: JetStreamApi, sides: Sides, actions: Action[
 async function perform(
   api: JetStreamApi,
   {folder, bucket}: Sides,
-  planned: Action,
+  planned: SyncAction,
   {announcement, signal, warn}: SyncHooks,
 ) {
   const {action, name, file, modified, before} = planned
@@ -227,7 +227,7 @@ async function removeFile(folder: string, path: string): Promise<void> {
 
 /** `2 put (1.5 KiB), 1 deleted, 3 unchanged`, and the number of failures. */
 export function summarize(
-  done: Action[],
+  done: SyncAction[],
   {failed, unchanged, isDry, down}: {failed: number; unchanged: number; isDry: boolean; down: boolean},
 ): string {
   const transferred = done.filter(({action}) => action !== 'delete')

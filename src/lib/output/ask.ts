@@ -21,7 +21,7 @@ async function prompt<T>(
 }
 
 /** Returns the error for an invalid answer. */
-export type Check = (answer: string) => string | undefined
+export type AnswerCheck = (answer: string) => string | undefined
 
 function needTerminal(question: string, flag: string): void {
   if (isInputTerminal()) return
@@ -50,7 +50,7 @@ export function needAnswers(required: string[], optional: string[]): void {
  * @param flag the flag to name if there is no terminal: `--subjects`
  * @param help shown for the answer `?`
  */
-export async function askText(question: string, flag: string, initial = '', check?: Check, help?: string) {
+export async function askText(question: string, flag: string, initial = '', check?: AnswerCheck, help?: string) {
   needTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
   const isHelp = (answer: string) => help !== undefined && answer.trim() === '?'
@@ -64,7 +64,7 @@ export async function askText(question: string, flag: string, initial = '', chec
 }
 
 /** Prompts twice for a secret without showing it. */
-export async function askSecret(question: string, flag: string, check: Check): Promise<string> {
+export async function askSecret(question: string, flag: string, check: AnswerCheck): Promise<string> {
   needTerminal(question, flag)
   const {password} = await import('@inquirer/prompts')
   const validate = (answer: string) => check(answer) ?? true
@@ -103,7 +103,7 @@ export async function pickName(
 
 export async function askYes(question: string, flag: string, initial = false, help?: string): Promise<boolean> {
   if (help !== undefined) {
-    const check: Check = (answer) => (/^(y|yes|n|no)$/i.test(answer) ? undefined : 'answer yes or no')
+    const check: AnswerCheck = (answer) => (/^(y|yes|n|no)$/i.test(answer) ? undefined : 'answer yes or no')
     return /^y/i.test(await askText(question, flag, initial ? 'yes' : 'no', check, help))
   }
   needTerminal(question, flag)

@@ -1,6 +1,6 @@
 import type {Severity} from './findings.ts'
 import {type Styles, sanitize, type Text} from './gate.ts'
-import {type Cell, fitColumns, lineOf} from './table.ts'
+import {type Cell, fitColumns, formatRow} from './table.ts'
 import {cut, pad, textWidth} from './width.ts'
 
 /** A row is red or yellow if it has a problem. */
@@ -50,7 +50,7 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
   const right = (options.right ?? []).map((column) => kept.indexOf(column))
   const texts = {head: shown(head), rows: rows.map(shown)}
   const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
-  const line = (row: string[]) => cut(lineOf(columns, row), room)
+  const line = (row: string[]) => cut(formatRow(columns, row), room)
   return [
     styles.bold(NO_MARKER + line(texts.head)),
     ...texts.rows.map((row, i) => {

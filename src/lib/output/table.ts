@@ -127,7 +127,7 @@ function fitWidths(
 }
 
 /** A row without a frame. */
-export const lineOf = (columns: Column[], row: string[]): string =>
+export const formatRow = (columns: Column[], row: string[]): string =>
   columns
     .map(({width, right}, i) => pad(row[i]!, width, right))
     .join('  ')
@@ -135,7 +135,7 @@ export const lineOf = (columns: Column[], row: string[]): string =>
 
 /** A line for each row. */
 function* lines({title, columns, head, rows, totals}: TableParts): Iterable<string> {
-  const line = (row: string[]) => lineOf(columns, row)
+  const line = (row: string[]) => formatRow(columns, row)
   yield title ? `${title}\n${line(head)}` : line(head)
   for (let i = 0; i < rows.length; i += AT_ONCE)
     yield rows

@@ -3,7 +3,7 @@ import {CliError} from '../errors.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {type PubAck, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
-import type {Composer, Numbered} from '../message/composer.ts'
+import type {Composer, NumberedOutgoing} from '../message/composer.ts'
 import type {HeaderList} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {openStdin} from '../message/stdin.ts'
@@ -47,8 +47,8 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
   let ack: PubAck | undefined
   let committed = false
   let sent = 0
-  let waiting: Numbered | undefined
-  const publisher = new StreamPublisher<Numbered>(api, {
+  let waiting: NumberedOutgoing | undefined
+  const publisher = new StreamPublisher<NumberedOutgoing>(api, {
     retry: () => sent <= 1,
     signal: ended,
     onStored(_item, stored) {
@@ -59,7 +59,7 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
       stop.abort()
     },
   })
-  const send = async (item: Numbered, commit: HeaderList) => {
+  const send = async (item: NumberedOutgoing, commit: HeaderList) => {
     if (publisher.full) await publisher.ready()
     if (ended.aborted) return
     const own = (complete(item.headers) ?? []).filter(
@@ -98,7 +98,7 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
 
 /** Collects the messages until the input ends, because servers abandon a batch after ten seconds without a message. */
 async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, count}: BatchOptions) {
-  let kept: Numbered[] = []
+  let kept: NumberedOutgoing[] = []
   let bytes = 0
   let isSending = false
   for await (const bodies of input) {

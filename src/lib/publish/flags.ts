@@ -1,7 +1,7 @@
 import {UsageError} from '../errors.ts'
 import {count, duration, emptyIsNone, Flags, type Given, header, text, valueFlag} from '../flags.ts'
 import type {Requirement} from '../jetstream/requirements.ts'
-import type {Numbered} from '../message/composer.ts'
+import type {NumberedOutgoing} from '../message/composer.ts'
 import {encodeFlags} from '../message/encoding.ts'
 import {type HeaderList, parseHeaders} from '../message/headers.ts'
 import {readsStdin} from '../message/stdin.ts'
@@ -174,7 +174,7 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
 }
 
 /** Returns the milliseconds to wait before a message, for --sleep and --pace. To be called once per message. */
-export function waitBefore({sleep = 0, pace}: {sleep?: number; pace?: number}): (message: Numbered) => number {
+export function waitBefore({sleep = 0, pace}: {sleep?: number; pace?: number}): (message: NumberedOutgoing) => number {
   if (!sleep && !pace) return () => 0
   let first: {recorded: number; sent: number} | undefined
   return ({time = 0}) => {

@@ -1,8 +1,8 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {flushWithin} from '../connection/flush.ts'
 import {CliError, ExitCode} from '../errors.ts'
-import type {Composer, Numbered} from '../message/composer.ts'
-import {headerBlockOf, type Outgoing} from '../message/outgoing.ts'
+import type {Composer, NumberedOutgoing} from '../message/composer.ts'
+import {createHeaderBlock, type Outgoing} from '../message/outgoing.ts'
 import {openStdin} from '../message/stdin.ts'
 import {counted} from '../output/human.ts'
 import {delay} from '../timer.ts'
@@ -94,10 +94,10 @@ export class Publisher {
     }
   }
 
-  private publish(message: Numbered, composer: Composer): void {
+  private publish(message: NumberedOutgoing, composer: Composer): void {
     let block: Buffer | undefined
     try {
-      block = headerBlockOf(message, this.limit)
+      block = createHeaderBlock(message, this.limit)
     } catch (error) {
       throw composer.inPlace(error, message.number)
     }
@@ -147,7 +147,7 @@ export class Publisher {
   /** Sends the same message `count` times, as fast as possible. */
   private async flood(message: Outgoing, count: number, signal: AbortSignal, progress?: PublishAllOptions['progress']) {
     const {subject, data} = message
-    const headers = headerBlockOf(message, this.limit)
+    const headers = createHeaderBlock(message, this.limit)
     const operation = frame({subject, reply: this.options.reply, headers, data})
     await flood(this.nc, operation, count, {
       signal,

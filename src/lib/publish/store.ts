@@ -4,7 +4,7 @@ import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import type {PubAck} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
 import {checkFeatures} from '../jetstream/requirements.ts'
-import type {Composer, Numbered} from '../message/composer.ts'
+import type {Composer, NumberedOutgoing} from '../message/composer.ts'
 import {parseHeaders} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {openStdin} from '../message/stdin.ts'
@@ -75,7 +75,7 @@ class StoreRun {
   private readonly isMany: boolean
   private readonly progress: Progress | undefined
   private readonly maxPayload: number
-  private readonly publisher: StreamPublisher<Numbered>
+  private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
   private readonly stop = new AbortController()
   private stored = 0
@@ -149,7 +149,7 @@ class StoreRun {
   }
 
   /** @param ack undefined for a message of a batch (by its headers), which is stored when the batch is committed */
-  private onStored(item: Numbered, ack: PubAck | undefined): void {
+  private onStored(item: NumberedOutgoing, ack: PubAck | undefined): void {
     const {subject, data, headers} = item
     this.stored++
     if (ack?.duplicate) this.duplicates++
@@ -164,7 +164,7 @@ class StoreRun {
     )
   }
 
-  private onRefused({subject, number: at}: Numbered, error: CliError): void {
+  private onRefused({subject, number: at}: NumberedOutgoing, error: CliError): void {
     const {refusals, unit, flags} = this
     refusals.add(at, error)
     const {cause = error} = error

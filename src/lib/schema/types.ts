@@ -26,7 +26,7 @@ export function suggestType(name: string): string {
  * Returns a schema with all its references. Messages of servers may have unknown fields; requests and configurations
  * may not, because servers ignore such fields or reject the request.
  */
-export function schemaOf(type: string): Schema {
+export function loadSchema(type: string): Schema {
   const schema = SCHEMAS[type]!
   const $defs: {[name: string]: Schema} = {}
   const include = (text: string) => {

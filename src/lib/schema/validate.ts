@@ -5,13 +5,13 @@ import {nearest} from '../flag-words.ts'
 import {toJson} from '../json.ts'
 import {counted} from '../output/human.ts'
 import {cut} from '../secrets.ts'
-import {findType, schemaOf, suggestType} from './types.ts'
+import {findType, loadSchema, suggestType} from './types.ts'
 
 /** Larger messages, in characters of JSON, can have more faults than fit in memory, so only the first is reported. */
 const MAX_SIZE_FOR_ALL_FAULTS = 2 ** 20
 
 /** Lists the faults of a message as `/path/to/field: fault`. An unknown type is a fault as well. */
-export function faultsOf(message: unknown, type: string): string[] {
+export function listFaults(message: unknown, type: string): string[] {
   const known = findType(type)
   if (!known) return [`unknown schema type ${type}: ${suggestType(type)}`]
   const json = toJson(message)
@@ -30,7 +30,7 @@ function validatorOf(type: string, allErrors: boolean): ValidateFunction {
   if (known) return known
   const ajv = new Ajv({allErrors, verbose: true, strict: false})
   addFormats.default(ajv, ['date-time'])
-  const validate = ajv.compile(schemaOf(type))
+  const validate = ajv.compile(loadSchema(type))
   validators.set(key, validate)
   return validate
 }

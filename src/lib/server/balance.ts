@@ -13,7 +13,7 @@ type Criteria = {cluster?: string; server?: string; account?: string; subject?: 
 /** `age` and `idle` are in milliseconds. */
 type Connection = {cid: Integer; age: number; idle: number}
 /** The number of connections of a server, and those that may be closed. */
-export type Load = {server: ServerInfo; count: number; closable: Connection[]}
+export type ServerLoad = {server: ServerInfo; count: number; closable: Connection[]}
 
 /** Servers up to this share above the mean are not changed, because clients notice a closed connection. */
 const TOLERANCE = 0.1
@@ -30,7 +30,7 @@ type Balancing = {servers: Servers; nc: NatsConnection; choice: Criteria; timeou
 export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 0) {
   const {cluster, server: only, account: acc, subject: filter_subject, kinds, idle} = choice
   const {server_id, client_id} = nc.info!
-  const loads = new Map<string, Load>()
+  const loads = new Map<string, ServerLoad>()
   const question = {kind: 'CONNZ', options: {acc, filter_subject}, select: {cluster}} as const
   const {faults} = await servers.ask(question, ({server, data}) => {
     const load = loads.get(server.id) ?? {server, count: 0, closable: []}
@@ -88,7 +88,7 @@ export const closings = (plans: BalancePlan[]): {server: ServerInfo; cid: Intege
   plans.flatMap(({servers}) => servers.flatMap(({server, close}) => close.map((cid) => ({server, cid}))))
 
 /** Clusters are balanced separately, because clients only discover the servers of their own. */
-export const planBalance = (loads: Load[], elapsed = 0): BalancePlan[] =>
+export const planBalance = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
   [...new Set(loads.map(({server}) => server.cluster))]
     .filter(Boolean)
     .sort()
@@ -113,7 +113,7 @@ type ServerPlan = {
 /**
  * Selects connections on each server above the mean: first those that reconnected, then those that were idle longest.
  */
-function planCluster(cluster: string, loads: Load[], elapsed: number): BalancePlan {
+function planCluster(cluster: string, loads: ServerLoad[], elapsed: number): BalancePlan {
   const members = loads.filter(({server}) => server.cluster === cluster)
   const connections = members.reduce((sum, {count}) => sum + count, 0)
   const mean = connections / members.length

@@ -11,12 +11,12 @@ import type {Answer, ServerInfo} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
 import type {Connection} from './answers.ts'
 import {
-  type Ask,
+  type AskForReport,
   address,
   between,
   type Columns,
   type Order,
-  type Report,
+  type ServerReport,
   rank,
   reportTable,
   sortFlag,
@@ -103,10 +103,10 @@ function selectConnections(options: Criteria) {
   }
 }
 
-type Row = ReturnType<typeof rowOf>
+type Row = ReturnType<typeof toConnectionRow>
 
 /** @param now time of the response by the server's clock */
-export function rowOf(connection: Json, server: ServerInfo, now: unknown) {
+export function toConnectionRow(connection: Json, server: ServerInfo, now: unknown) {
   const {cid, kind, ip, port, start, stop, ...others} = pick(connection, CONNECTION)
   return {
     ...others,
@@ -152,7 +152,7 @@ function topRows<R>(order: Order<R> & {top: number}) {
 }
 
 /** The totals include connections beyond --top. @throws UsageError for contradicting criteria or an invalid filter */
-export function connectionReport(options: Options): (ask: Ask) => Promise<Report<ConnectionRecord[]>> {
+export function connectionReport(options: Options): (ask: AskForReport) => Promise<ServerReport<ConnectionRecord[]>> {
   const {sort, reverse, csv, json} = options
   const {matches, condition, state, options: criteria} = selectConnections(options)
   const top = options.top ?? (csv || json ? Infinity : MAX_ROWS)
@@ -165,7 +165,7 @@ export function connectionReport(options: Options): (ask: Ask) => Promise<Report
       const own = servers.get(server.id) ?? {server: server.name, cluster: server.cluster, connections: 0}
       for (const given of conform(data.connections, [{}]) as Json[]) {
         if (!matches(given, server)) continue
-        const row = rowOf(given, server, data.now)
+        const row = toConnectionRow(given, server, data.now)
         found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
         for (const field of SUMS) totals[field] = plus(totals[field], row[field])
         totals.count++

@@ -3,7 +3,7 @@ import type {Text} from '../output/gate.ts'
 import {bytes, span} from '../output/human.ts'
 import type {ServerInfo} from '../system/answer.ts'
 import {conform, integers, texts} from '../system/conform.ts'
-import {type Ask, type Columns, rank, reportTable, sum} from './report.ts'
+import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
 
 const FIGURES = {...integers('memory', 'storage'), api: integers('total', 'errors')}
 const GROUP = texts('name', 'leader')
@@ -28,7 +28,7 @@ const SERVER = {
 }
 
 /** JetStream usage on one server, by all accounts or by one. */
-export type Usage = {
+export type JetStreamUsage = {
   server: string
   cluster: string
   domain: string
@@ -46,7 +46,7 @@ export type Usage = {
   pending: Integer
 }
 
-function usageOf({name, cluster, domain}: ServerInfo, data: typeof SERVER, account: string | undefined): Usage {
+function usageOf({name, cluster, domain}: ServerInfo, data: typeof SERVER, account: string | undefined): JetStreamUsage {
   const {meta_cluster: meta, account_details: accounts, ...own} = data
   const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
   const {consumer_count: consumers, ...totals} = sum(states, ['messages', 'bytes', 'consumer_count'])
@@ -131,8 +131,8 @@ type LeaderCount = {server: string; cluster: string; streams: number; consumers:
  *
  * @param options the options of the JSZ request
  */
-export async function askJetStream(ask: Ask, options: object, account: string | undefined) {
-  const usage: Usage[] = []
+export async function askJetStream(ask: AskForReport, options: object, account: string | undefined) {
+  const usage: JetStreamUsage[] = []
   const byLeader = new Map<string, MetaState>()
   const byId = new Map<string, LeaderCount>()
   // A server with many accounts sends several responses.
@@ -164,11 +164,11 @@ export async function askJetStream(ask: Ask, options: object, account: string | 
  *
  * @param compact whether to omit the domain that all host names share
  */
-export function usageTable(all: Usage[], rows: Usage[], {account, compact}: {account?: string; compact: boolean}) {
+export function usageTable(all: JetStreamUsage[], rows: JetStreamUsage[], {account, compact}: {account?: string; compact: boolean}) {
   const names = all.map(({server}) => server)
   const short = compact ? withoutCommonDomain(names) : names
   const shown = new Map(all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]))
-  const columns: Columns<Usage> = {
+  const columns: Columns<JetStreamUsage> = {
     server: ['Server', (name: string) => shown.get(name) ?? name],
     cluster: 'Cluster',
     domain: 'Domain',

@@ -41,7 +41,7 @@ export type ServerRow = {
   rtt: number
 }
 
-export function rowOf({server, data, rtt}: Answer): ServerRow {
+export function toServerRow({server, data, rtt}: Answer): ServerRow {
   const {start, routes, gateways, ...figures} = pick(data, FIGURES)
   const {name, id, cluster, host, ver, jetstream, domain, time} = server
   return {

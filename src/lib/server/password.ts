@@ -9,7 +9,7 @@ const MIN_LENGTH = 10
 const MAX_BYTES = 72
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 
-export function problemWith(password: string): string | undefined {
+export function findPasswordProblem(password: string): string | undefined {
   if ([...password].length < MIN_LENGTH) return `a password has at least ${MIN_LENGTH} characters`
   if (Buffer.byteLength(password) > MAX_BYTES) return `a password has at most ${MAX_BYTES} bytes`
   return undefined

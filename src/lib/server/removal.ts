@@ -3,7 +3,7 @@ import {ALL_STREAMS, type Forecast} from '../jetstream/loss/announcement.ts'
 import {NO_LOSS} from '../jetstream/loss/loss.ts'
 import {counted} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {answersOf, type Servers} from '../system/servers.ts'
+import {collectAnswers, type Servers} from '../system/servers.ts'
 
 const ACCOUNT = {name: '', stream_detail: [{name: '', state: {messages: 0 as Integer, consumer_count: 0}}]}
 
@@ -15,7 +15,7 @@ export async function forecastRemovedServer(servers: Servers, name: string, isRu
     return [{title: `Server ${name}`, stream: ALL_STREAMS, loss: NO_LOSS, descriptions: [unknown]}]
   }
 
-  const {answers} = await answersOf(servers, {kind: 'JSZ', options: {accounts: true, streams: true}})
+  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: {accounts: true, streams: true}})
   const {domain} = answers.find(({server}) => server.name === name)?.server ?? {}
   const copies = answers
     .filter(({server}) => server.domain === domain)

@@ -30,7 +30,7 @@ export const checkFlags = {
 
 type Cell = string | Integer
 /** Returns a figure of the replica; in a table, with its difference from the leader: `990 (-1%)`. */
-export type Figure = (name: string) => Cell
+export type ReplicaFigure = (name: string) => Cell
 
 /** The differences between checks of streams and of consumers. */
 type CheckKind<R extends Replica> = {
@@ -40,15 +40,15 @@ type CheckKind<R extends Replica> = {
   /** Figures that must be equal on all servers, with their labels. */
   compared: {[figure: string]: string}
   /** The cells are fields, figures or functions. */
-  columns: [head: string, cell: string | ((replica: R & Compared, figure: Figure) => Cell)][]
+  columns: [head: string, cell: string | ((replica: R & Compared, figure: ReplicaFigure) => Cell)][]
   table: TableOptions
 }
 
 /** The server of a replica; a star marks the leader. */
-export const nodeOf = ({server, leader}: Replica) => (server === leader ? `${server}*` : server)
+export const formatNode = ({server, leader}: Replica) => (server === leader ? `${server}*` : server)
 
 /** `N1(current=true,offline=false) N2(…)` */
-export const peersOf = ({peers}: Replica) =>
+export const formatPeers = ({peers}: Replica) =>
   peers.map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`).join(' ')
 
 /** Base of the commands that compare replicas. */
@@ -101,7 +101,7 @@ function render<R extends Replica>(
   const all: typeof columns = health ? [...columns, ['Health', 'health']] : columns
   const head = all.map(([name]) => name)
   const rows = replicas.map((replica) => {
-    const figure: Figure = (name) => (csv ? (replica.state?.[name] ?? '') : withDifference(replica, name))
+    const figure: ReplicaFigure = (name) => (csv ? (replica.state?.[name] ?? '') : withDifference(replica, name))
     return all.map(([, cell]) => {
       if (typeof cell === 'function') return cell(replica, figure)
       return cell in replica ? String(replica[cell as keyof R]) : figure(cell)

@@ -1,4 +1,4 @@
-import {type Integer, integerOf} from '../integers.ts'
+import {type Integer, readInteger} from '../integers.ts'
 import type {Answer} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
 import type {Servers} from '../system/servers.ts'
@@ -102,7 +102,7 @@ const groupOf = ({name, leader, replicas}: typeof GROUP, server: string) => ({
 })
 
 const figuresOf = (state: {[figure: string]: unknown}, ...names: string[]) =>
-  Object.fromEntries(names.map((name) => [name, integerOf(state[name])]))
+  Object.fromEntries(names.map((name) => [name, readInteger(state[name])]))
 
 export const streamReplicas = (answer: Answer): Replica[] =>
   streamsIn(answer).map(({stream: {cluster, state, stream_raft_group}, place}) => ({

@@ -11,7 +11,7 @@ import {type Order, rank} from '../rank.ts'
 import type {Answer, Fault} from '../system/answer.ts'
 import {conform} from '../system/conform.ts'
 import {archive, csvAndWatch, selected, selection} from '../system/flags.ts'
-import {complete, describeFaults, type Kind} from '../system/servers.ts'
+import {complete, describeFaults, type EndpointKind} from '../system/servers.ts'
 import {parseNanoseconds} from '../units.ts'
 
 export {type Order, rank, sortFlag} from '../rank.ts'
@@ -37,9 +37,9 @@ export const TRAFFIC_SORTS = {
 type ReportFlags = Given<typeof reportFlags>
 
 /** Sends a request to all selected servers. Missing servers are reported at the end. */
-export type Ask = (kind: Kind, options: object, read: (answer: Answer) => void) => Promise<void>
+export type AskForReport = (kind: EndpointKind, options: object, read: (answer: Answer) => void) => Promise<void>
 
-export type Report<T = unknown> = {
+export type ServerReport<T = unknown> = {
   text: () => Text
   csv: () => string
   warnings?: string[]
@@ -56,7 +56,7 @@ export abstract class ReportCommand extends NatsCommand {
    *
    * @throws CliError if some servers (9) or all of them are missing
    */
-  protected async report<T>(flags: ReportFlags, limit: number | undefined, create: (ask: Ask) => Promise<Report<T>>) {
+  protected async report<T>(flags: ReportFlags, limit: number | undefined, create: (ask: AskForReport) => Promise<ServerReport<T>>) {
     const servers = await this.servers(flags.archive)
     const round = async () => {
       const faults: Fault[] = []
@@ -117,7 +117,7 @@ export type TableLayout<R> = {
 
 /** The rows in the responses to one request, as a table. `totals` gets all rows, also those beyond --top. */
 type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
-  kind: Kind
+  kind: EndpointKind
   options?: object
   rowsOf: (answer: Answer) => R[]
   order: Order<R>
@@ -130,7 +130,7 @@ type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
 
 export const rowReport =
   <R extends object>({kind, options = {}, rowsOf, order, title, columns, totals, isData, ...layout}: RowReport<R>) =>
-  async (ask: Ask): Promise<Report<R[]>> => {
+  async (ask: AskForReport): Promise<ServerReport<R[]>> => {
     const all: R[] = []
     await ask(kind, options, (answer) => all.push(...rowsOf(answer)))
     const {text} = reportTable(title, columns, rank(all, order), {...layout, totals: totals?.(all)})
@@ -144,7 +144,7 @@ export const reportTable = <R extends object>(
   columns: Columns<R>,
   rows: R[],
   options: TableLayout<R> = {},
-): Pick<Report, 'text' | 'csv'> => ({
+): Pick<ServerReport, 'text' | 'csv'> => ({
   text: () => renderRows(title, columns, rows, options),
   csv: () =>
     renderCsv(
@@ -203,7 +203,7 @@ export function between(start: unknown, end: unknown): number {
 }
 
 /** Nanoseconds of a duration such as `45.5µs`; 0 for any other text. */
-export const nanosecondsOf = (text: string): Integer => parseNanoseconds(text) ?? 0
+export const toNanoseconds = (text: string): Integer => parseNanoseconds(text) ?? 0
 
 export const distinct = (names: string[]): string => String(new Set(names.filter(Boolean)).size)
 

@@ -4,7 +4,7 @@ import {parseJson, toJson} from '../json.ts'
 import {write} from '../output/stdout.ts'
 import type {Answer} from '../system/answer.ts'
 import {archive, selection} from '../system/flags.ts'
-import {complete, KINDS, type Kind, type Selection} from '../system/servers.ts'
+import {complete, KINDS, type EndpointKind, type ServerSelection} from '../system/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
 export const wait = countArg({description: 'Print the responses of the first N servers instead of all'})
@@ -27,7 +27,7 @@ export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(
 
 export type RequestFlags = Given<typeof pagedFlags>
 
-export const selectionOf = ({name, host, cluster, tags}: RequestFlags): Selection => ({name, host, cluster, tags})
+export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): ServerSelection => ({name, host, cluster, tags})
 
 export function warnOfPages({limit, offset}: RequestFlags, warn: (text: string) => void): void {
   if ((limit ?? offset) !== undefined) warn('--limit and --offset have no effect: these responses have no pages')
@@ -43,7 +43,7 @@ type Request = {
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
   /** Prints each response unchanged, on one line, as it arrives. */
-  protected async request(kind: Kind, flags: RequestFlags, {options = {}, wait, wanted}: Request = {}): Promise<void> {
+  protected async request(kind: EndpointKind, flags: RequestFlags, {options = {}, wait, wanted}: Request = {}): Promise<void> {
     const {limit, offset, archive} = flags
     const isPaged = 'list' in KINDS[kind]
     if (!isPaged) warnOfPages(flags, this.warn)
@@ -51,7 +51,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
     const question = {
       kind,
       options: Object.fromEntries(given),
-      select: selectionOf(flags),
+      select: toServerSelection(flags),
       // With a filter, more servers may have to respond.
       expect: wanted ? undefined : wait || undefined,
       onePage: isPaged && (limit !== undefined || offset !== undefined),

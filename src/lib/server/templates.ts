@@ -11,7 +11,7 @@ export type Choices = {
   ca?: string
 }
 
-export type Server = {name: string; host: string; port: number}
+export type TemplateServer = {name: string; host: string; port: number}
 
 type Files = Record<string, string>
 
@@ -19,7 +19,7 @@ type Template = {
   summary: string
   /** The suffix of each server's name. */
   servers: string[]
-  create(servers: Server[], choices: Choices): Promise<Files>
+  create(servers: TemplateServer[], choices: Choices): Promise<Files>
 }
 
 export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'tls'
@@ -116,7 +116,7 @@ export const templates: Record<TemplateName, Template> = {
   },
 }
 
-const urlOf = ({host, port}: Server) => `nats://${host}:${port}`
+const urlOf = ({host, port}: TemplateServer) => `nats://${host}:${port}`
 
 const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
 
@@ -124,7 +124,7 @@ const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
 const listenOn = (host: string) => (isLocal(host) ? host : '0.0.0.0')
 
 /** The first part of each configuration. */
-export function basics({name, host, port}: Server, domain?: string): string {
+export function basics({name, host, port}: TemplateServer, domain?: string): string {
   return `server_name: "${name}"
 listen: "${listenOn(host)}:${port}"
 

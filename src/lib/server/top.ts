@@ -10,7 +10,7 @@ import {dateTime, number} from '../output/human.ts'
 import {renderTable} from '../output/table.ts'
 import {isFault, readAnswer, type ServerInfo} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
-import {answersOf, describeFaults, noSuchServer, type Servers} from '../system/servers.ts'
+import {collectAnswers, describeFaults, noSuchServer, type Servers} from '../system/servers.ts'
 import {delay} from '../timer.ts'
 import {parseNanoseconds} from '../units.ts'
 import {checkLiveness} from '../wire/liveness.ts'
@@ -36,7 +36,7 @@ const CONNECTION = {
 type Connection = typeof CONNECTION
 
 /** The state of a server and its connections. */
-export type Reading = {
+export type TopReading = {
   time: string
   server: typeof SERVER
   /** Growth of the counters per second; undefined in the first reading, and after a restart. */
@@ -55,10 +55,10 @@ export type Reading = {
  *
  * @param wanted name or id of the server
  */
-export function readerOf(servers: Servers, nc: NatsConnection, timeout: number, wanted: string) {
+export function createTopReader(servers: Servers, nc: NatsConnection, timeout: number, wanted: string) {
   let name = wanted
   let id: string | undefined
-  let last: Reading | undefined
+  let last: TopReading | undefined
   let respondedAt = 0
   const ask = async (kind: 'VARZ' | 'CONNZ', options: object) => {
     const maxWait = last ? Math.min(timeout, MAX_WAIT_MS) : timeout
@@ -67,7 +67,7 @@ export function readerOf(servers: Servers, nc: NatsConnection, timeout: number, 
     if (isFault(answer)) throw new CliError(describeFaults([answer]))
     return answer
   }
-  return async (options: object): Promise<Reading> => {
+  return async (options: object): Promise<TopReading> => {
     try {
       // The id changes with a restart.
       if (id === undefined) ({name, id} = await findServer(servers, name))
@@ -90,7 +90,7 @@ export function readerOf(servers: Servers, nc: NatsConnection, timeout: number, 
 }
 
 async function findServer(servers: Servers, wanted: string): Promise<ServerInfo> {
-  const {answers} = await answersOf(servers, {kind: 'STATSZ', maxSilence: MAX_WAIT_MS})
+  const {answers} = await collectAnswers(servers, {kind: 'STATSZ', maxSilence: MAX_WAIT_MS})
   const found = answers.find(({server: {name, id}}) => name === wanted || id === wanted)
   if (found) return found.server
   throw noSuchServer(
@@ -99,7 +99,7 @@ async function findServer(servers: Servers, wanted: string): Promise<ServerInfo>
   )
 }
 
-function ratesOf(server: typeof SERVER, last: Reading, time: string): Reading['rates'] {
+function ratesOf(server: typeof SERVER, last: TopReading, time: string): TopReading['rates'] {
   const elapsed = Date.parse(time) - Date.parse(last.time)
   const names = Object.keys(COUNTERS) as (keyof typeof COUNTERS)[]
   const rates = names.map((name) => [name, perSecond(server[name], last.server[name], elapsed)])
@@ -129,7 +129,7 @@ export function firstConnections(connections: Connection[], order: string, limit
   return connections.toSorted((a, b) => value(b) - value(a) || Number(a.cid) - Number(b.cid)).slice(0, limit)
 }
 
-export type View = {
+export type TopView = {
   sort: string
   subs: boolean
   raw: boolean
@@ -156,7 +156,7 @@ const SUBSCRIPTIONS = HEAD.length
 const DROPPED_FIRST = ['LAST_ACTIVITY', 'VERSION', 'LANG', 'PENDING', 'UPTIME', 'SUBS', 'BYTES_FROM', 'BYTES_TO']
 
 /** The server, followed by its connections. */
-export function renderTop({server, rates, total, connections, problem}: Reading, view: View): Span {
+export function renderTop({server, rates, total, connections, problem}: TopReading, view: TopView): Span {
   const {count, size} = view.raw ? {count: String, size: String} : {count: thousands, size: kibibytes}
   const traffic = (msgs: Integer, bytes: Integer, rate?: {msgs: number; bytes: number}) =>
     `Msgs: ${count(msgs)}  Bytes: ${size(bytes)}  ` +
@@ -175,14 +175,14 @@ ${renderTable('', headOf(view), rows, {...options, plain: true})}`
 }
 
 /** The connections only, with exact numbers. */
-export const renderDelimited = ({connections}: Reading, view: View, delimiter: string): string =>
+export const renderDelimited = ({connections}: TopReading, view: TopView, delimiter: string): string =>
   renderCsv(headOf(view), rowsOf(connections, view, String, String), delimiter)
 
-const headOf = ({subs}: View) => (subs ? [...HEAD, 'SUBSCRIPTIONS'] : HEAD)
+const headOf = ({subs}: TopView) => (subs ? [...HEAD, 'SUBSCRIPTIONS'] : HEAD)
 
 type Format = (value: Integer) => string
 
-const rowsOf = (connections: Connection[], {subs, host}: View, count: Format, size: Format): string[][] =>
+const rowsOf = (connections: Connection[], {subs, host}: TopView, count: Format, size: Format): string[][] =>
   connections.map((row) => [
     `${host(row.ip)}:${row.port}`,
     String(row.cid),

@@ -15,12 +15,12 @@ const INTERVAL_MS = 2000
 const FRAME_LINES = 10
 
 /** For each value of --sort: a title, and the number that rows are ordered by, largest first. */
-export type Orders<T> = {[key: string]: [title: string, value: (row: T) => Integer]}
+export type WatchOrders<T> = {[key: string]: [title: string, value: (row: T) => Integer]}
 
 export const {interval} = withFallbacks({interval: duration({summary: 'Time between updates'})}, {interval: '2s'})
 
 /** @param first the order without --sort */
-export const activityFlags = <T>(orders: Orders<T>, first: string) => ({
+export const activityFlags = <T>(orders: WatchOrders<T>, first: string) => ({
   sort: Flags.string({options: Object.keys(orders), default: first, summary: 'Order of the rows, largest first'}),
   number: count({char: 'n', default: 0, summary: 'Maximum number of rows; 0 for as many as fit the window'}),
   interval,
@@ -36,7 +36,7 @@ export abstract class WatchCommand<Round extends object> extends NatsCommand<Rou
 /** Orders rows by the flags from `activityFlags`, and equal ones by name to keep them in place. */
 export function largestFirst<T extends {name: string}>(
   rows: T[],
-  orders: Orders<T>,
+  orders: WatchOrders<T>,
   {sort, number: limit}: {sort: string; number: number},
 ): T[] {
   const [, value] = orders[sort]!
@@ -44,22 +44,22 @@ export function largestFirst<T extends {name: string}>(
   return limit === 0 ? sorted : sorted.slice(0, limit)
 }
 
-export type Traffic = {msgs: Integer; bytes: Integer}
-export const NO_TRAFFIC: Traffic = {msgs: 0, bytes: 0}
+export type WatchedTraffic = {msgs: Integer; bytes: Integer}
+export const NO_TRAFFIC: WatchedTraffic = {msgs: 0, bytes: 0}
 
 /** Traffic per second; undefined without an earlier value, or after a restart of the server. */
-export function trafficRate(now: Traffic, before: Traffic | undefined, milliseconds: number): Traffic | undefined {
+export function trafficRate(now: WatchedTraffic, before: WatchedTraffic | undefined, milliseconds: number): WatchedTraffic | undefined {
   const msgs = before && perSecond(now.msgs, before.msgs, milliseconds)
   const size = before && perSecond(now.bytes, before.bytes, milliseconds)
   return msgs === undefined || size === undefined ? undefined : {msgs: Math.round(msgs), bytes: Math.round(size)}
 }
 
 /** `902 / 567 KiB`, or `-` if unknown. */
-export const showTraffic = (traffic: Traffic | undefined): string =>
+export const showTraffic = (traffic: WatchedTraffic | undefined): string =>
   traffic ? `${number(traffic.msgs)} / ${bytes(traffic.bytes)}` : '-'
 
 export const total = (values: Integer[]): Integer => values.reduce(plus, 0)
-export const totalTraffic = (values: Traffic[]): Traffic => ({
+export const totalTraffic = (values: WatchedTraffic[]): WatchedTraffic => ({
   msgs: total(values.map(({msgs}) => msgs)),
   bytes: total(values.map(({bytes}) => bytes)),
 })
@@ -202,7 +202,7 @@ export class RequestCounts {
  * @param consumers whether to count each consumer separately, instead of as `*`
  * @param compact whether to omit `$JS.API.`
  */
-export function requestOf(subject: string, {consumers, compact}: {consumers: boolean; compact: boolean}): string {
+export function nameApiRequest(subject: string, {consumers, compact}: {consumers: boolean; compact: boolean}): string {
   const [, prefix = '', request = ''] = /^(\$JS\.API\.)?(.*)$/s.exec(subject)!
   // DURABLE.CREATE and others have two tokens before the stream.
   const stream = /^CONSUMER\.(?:(?:DURABLE|MSG|LEADER)\.)?[^.]+\.[^.]+(?=\.)/.exec(request)?.[0]

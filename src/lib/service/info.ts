@@ -1,6 +1,6 @@
 import {NotFoundError, UsageError} from '../errors.ts'
 import {Args, filterFlag} from '../flags.ts'
-import {integerOf, plus} from '../integers.ts'
+import {readInteger, plus} from '../integers.ts'
 import {isObject} from '../jetstream/api.ts'
 import {checkName} from '../jetstream/name.ts'
 import {toJson} from '../json.ts'
@@ -121,7 +121,7 @@ export function renderStats(service: string, instances: Stats[]): Span {
   const all = instances.flatMap(({id, endpoints}) => withLabels(endpoints).map((endpoint) => ({...endpoint, id})))
   const withErrors = all.some((endpoint) => endpoint.last_error !== '')
   const sum = (field: 'num_requests' | 'num_errors' | 'processing_time') =>
-    all.reduce((total, endpoint) => plus(total, integerOf(endpoint[field])), integerOf(0))
+    all.reduce((total, endpoint) => plus(total, readInteger(endpoint[field])), readInteger(0))
   const [requests, errors, time] = [sum('num_requests'), sum('num_errors'), sum('processing_time')]
   const rows = all.map((endpoint, i) => [
     endpoint.id === all[i - 1]?.id ? '' : endpoint.id,
@@ -150,7 +150,7 @@ export const instanceArgs = {
 export const instanceFlags = {id: filterFlag('ID', 'Only the instance with this id; the same as the argument')}
 
 /** @throws UsageError for an invalid name, or if the id is given as argument and flag */
-export function instancesOf({service, id}: {service: string; id?: string}, flags: {id?: string}): Whose {
+export function selectInstances({service, id}: {service: string; id?: string}, flags: {id?: string}): Whose {
   if (id !== undefined && flags.id !== undefined)
     throw new UsageError('the id is given twice: as an argument and by --id')
   const whose = {name: service, id: id ?? flags.id}

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../errors.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
 import {encodeHeaders, fromMsg, type HeaderList, type Message, parseHeaders} from '../message/headers.ts'
-import {headerBlockOf} from '../message/outgoing.ts'
+import {createHeaderBlock} from '../message/outgoing.ts'
 import {runProgram, splitCommand} from '../message/program.ts'
 import {compileHeaders, compileTemplate} from '../message/templates.ts'
 import {delay} from '../timer.ts'
@@ -103,9 +103,9 @@ export async function respond(nc: NatsConnection, answer: Answerer, options: Res
 }
 
 /** Replaces a reply that is too large with an error, so that the requester does not wait for it. */
-function sendable({data, headers, problem}: Answer, reply: string, limit: number) {
+function sendable({data, headers, problem}: ResponderAnswer, reply: string, limit: number) {
   try {
-    return {data, block: headerBlockOf({subject: reply, data, headers}, limit), problem}
+    return {data, block: createHeaderBlock({subject: reply, data, headers}, limit), problem}
   } catch (error) {
     const {message} = error as Error
     return {block: encodeHeaders(serviceError(500, message)), problem: message}
@@ -115,7 +115,7 @@ function sendable({data, headers, problem}: Answer, reply: string, limit: number
 /** Without a body and a command, the request is returned. */
 type AnswerOptions = {body?: string; command?: string; echo?: boolean; header?: string[]; encoder?: BodyEncoder}
 
-export type Answer = {
+export type ResponderAnswer = {
   data: Uint8Array
   headers?: HeaderList
   /** For the user of `nats reply`. */
@@ -123,7 +123,7 @@ export type Answer = {
 }
 
 /** @param signal stops a command */
-export type Answerer = (request: Message, count: number, signal: AbortSignal) => Answer | Promise<Answer>
+export type Answerer = (request: Message, count: number, signal: AbortSignal) => ResponderAnswer | Promise<ResponderAnswer>
 
 /** Maximum number of commands that run at the same time. */
 export const MAX_COMMANDS = 16
@@ -160,7 +160,7 @@ function compileBody({body, command, echo, header, encoder}: AnswerOptions): Ans
 /** Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that nobody waits. */
 function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answerer {
   if (!encoder) return answer
-  const encode = (reply: Answer, {subject}: Message): Answer => {
+  const encode = (reply: ResponderAnswer, {subject}: Message): ResponderAnswer => {
     if (reply.problem) return reply
     const headers = addMissingHeaders(reply.headers ?? [], encoder.headers)
     try {

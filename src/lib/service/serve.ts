@@ -4,7 +4,7 @@ import {UsageError} from '../errors.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
 import {dateTime} from '../output/human.ts'
 import {quote} from '../secrets.ts'
-import {type Answer, type Answerer, type RespondOptions, respond} from './responder.ts'
+import {type ResponderAnswer, type Answerer, type RespondOptions, respond} from './responder.ts'
 import {announce, Endpoint, SERVICE_GROUP} from './service.ts'
 
 type ServeOptions = Pick<RespondOptions, 'concurrent' | 'sleep' | 'signal' | 'interrupt' | 'onProblem' | 'onEnd'> & {
@@ -72,7 +72,7 @@ export async function serve(nc: NatsConnection, options: ServeOptions): Promise<
 /** Adds headers that identify the instance and its host. */
 function signed(answer: Answerer, by: {[header: string]: string}): Answerer {
   return (request, count, signal) => {
-    const sign = (reply: Answer): Answer => {
+    const sign = (reply: ResponderAnswer): ResponderAnswer => {
       const own: HeaderList = [...Object.entries(by), ['Timestamp', dateTime(new Date())], ['Subject', request.subject]]
       return {...reply, headers: [...own, ...(reply.headers ?? [])]}
     }

@@ -155,7 +155,7 @@ export async function findEndpoint(services: Services, name: string, wanted: str
 }
 
 /** The error in a response (ADR-32), if any. */
-export function errorOf({headers = []}: Message): IncompleteAnswer | undefined {
+export function readServiceError({headers = []}: Message): IncompleteAnswer | undefined {
   const code = textOf(headers, 'Nats-Service-Error-Code')
   const description = textOf(headers, 'Nats-Service-Error')
   if (code === undefined && description === undefined) return undefined

@@ -6,7 +6,7 @@ import type {Text} from '../output/gate.ts'
 import {shortList} from '../output/human.ts'
 
 /** The change of one stream or consumer. */
-export type Step<R extends object> = {
+export type BulkStep<R extends object> = {
   name: string
   /** The output with --dry-run. */
   expected: R
@@ -23,15 +23,15 @@ type Change = LossPlan & {
 type Plan<R extends object> = Change & {
   /** Lists the streams or consumers. */
   table: Text
-  steps: Step<R>[]
+  steps: BulkStep<R>[]
 }
 
 type Flags = Given<typeof confirmation>
 
 /** Base of the commands that can change several streams or consumers at once. */
-export abstract class SeveralCommand extends NatsCommand {
+export abstract class BulkCommand extends NatsCommand {
   /** Asks for confirmation, and makes one change. @throws as preview */
-  protected async changeOne<R extends object>(change: Change, step: Step<R>, flags: Flags) {
+  protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
     if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
     this.reportLoss(change.forecasts ?? [])
     return this.preview(change.effect, step.expected, change.isChange)
@@ -63,7 +63,7 @@ export abstract class SeveralCommand extends NatsCommand {
    * @throws CliError after a failure or an interrupt, with the output of the steps before; 9 if a step failed after
    *   others
    */
-  private async runSteps<R extends object>(steps: Step<R>[], announcement: Announcement): Promise<R[]> {
+  private async runSteps<R extends object>(steps: BulkStep<R>[], announcement: Announcement): Promise<R[]> {
     const {interrupt} = this
     const done: R[] = []
     for (const {name, run} of steps) {

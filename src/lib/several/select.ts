@@ -70,7 +70,7 @@ async function areSeveral(words: string[], find: (name: string) => Promise<unkno
   return word.includes('*') || !(await find(word))
 }
 
-export const areStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
+export const selectsMultipleStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
   areSeveral(words, (name) => ifFound(streamInfo(api, name)))
 
 export const areConsumers = (api: JetStreamApi, stream = '', words: string[] = []): Promise<boolean> =>

@@ -1,4 +1,4 @@
-import type {Program} from '../command.ts'
+import type {RunningProgram} from '../command.ts'
 import {UsageError} from '../errors.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
@@ -15,7 +15,7 @@ const DATA = ['body', 'value', 'payload']
  *
  * @throws UsageError
  */
-export function refuseAmbiguous(line: string, program: Program): void {
+export function refuseAmbiguous(line: string, program: RunningProgram): void {
   if (/^\s*[!#]|\n/.test(line)) return
   const plain = withoutProgram([...line.matchAll(WORD)].map(([, word = '']) => word))
   const [first = []] = listWrittenCommands(line)

@@ -1,4 +1,4 @@
-import type {Program, Topic} from '../command.ts'
+import type {RunningProgram, Topic} from '../command.ts'
 import {flagTableWithAliases} from '../flag-aliases.ts'
 import {type FlagShape, flagTable, flagWord} from '../flag-words.ts'
 import {globalFlags} from '../flags.ts'
@@ -16,7 +16,7 @@ export type FoundCommand = {
 }
 
 /** Finds the command of a line, and what its words are, without running it. */
-export function findCommand(words: string[], {commands, readFile}: Program): FoundCommand | undefined {
+export function findCommand(words: string[], {commands, readFile}: RunningProgram): FoundCommand | undefined {
   let node: Pick<Topic, 'id' | 'children'> & {names?: {[alias: string]: string}} = commands
   let declared: Declaration = {}
   let flags = flagTable(globalFlags)

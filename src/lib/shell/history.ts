@@ -5,7 +5,7 @@ import type {Shell} from './shell.ts'
 export {remember, savedForm} from './saved-lines.ts'
 
 /** Reads lines for a shell, with the history of its context. */
-export const editorFor = (shell: Shell): LineEditor =>
+export const createLineEditor = (shell: Shell): LineEditor =>
   new LineEditor({
     prompt: `${shell.place}> `,
     history: readHistory(shell.context),

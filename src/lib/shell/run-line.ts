@@ -1,6 +1,6 @@
 import {waitForKey} from '../output/live-screen.ts'
 import {writeError} from '../output/stdout.ts'
-import {editorFor, remember} from './history.ts'
+import {createLineEditor, remember} from './history.ts'
 import type {Shell} from './shell.ts'
 
 /**
@@ -20,7 +20,7 @@ export async function runLine(shell: Shell, given: string): Promise<boolean> {
 }
 
 async function readLine(shell: Shell, given: string): Promise<string | undefined> {
-  const editor = editorFor(shell)
+  const editor = createLineEditor(shell)
   const line = await editor.read(given)
   editor.close()
   if (line) remember(shell.context, line)

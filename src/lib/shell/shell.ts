@@ -1,7 +1,7 @@
 import {readdirSync} from 'node:fs'
 import {dirname} from 'node:path'
 import type {Readable} from 'node:stream'
-import type {GlobalFlags, Program, Session} from '../command.ts'
+import type {GlobalFlags, RunningProgram, Session} from '../command.ts'
 import {shellWord} from '../connection/context/context.ts'
 import {ConnectionPool} from '../connection/pool.ts'
 import {describeError, UsageError} from '../errors.ts'
@@ -11,13 +11,13 @@ import {runCommand, signalJob} from '../output/programs.ts'
 import {flush, printError, write} from '../output/stdout.ts'
 import {listPlugins, locate} from '../plugins/find.ts'
 import {quote} from '../secrets.ts'
-import {exitCodeOf, SIGNALS} from '../signals.ts'
+import {toExitCode, SIGNALS} from '../signals.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
 import {isolate} from './isolation.ts'
 import {readHistory} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
 import {hasSwitch, isSwitch} from './switches.ts'
-import {parseLine, type Step, textOf, unquote, withoutProgram, wordsBefore} from './syntax.ts'
+import {parseLine, type PipelineStep, getWordText, unquote, withoutProgram, wordsBefore} from './syntax.ts'
 
 /** Commands of the shell itself, with their arguments and descriptions. */
 const OWN: {[name: string]: [string, string]} = {
@@ -49,7 +49,7 @@ const OF_SHELL = /^(cd|for|if|while|until|case|function|do|done|then|else|fi|esa
 const LINE = 'NATS_SHELL_LINE'
 
 type Options = {
-  program: Program
+  program: RunningProgram
   /** Global flags of `nats shell`, for all commands. */
   flags: string[]
   warn: (text: string) => void
@@ -141,7 +141,7 @@ export class Shell implements Session {
     return code
   }
 
-  private async runSteps(steps: Step[]): Promise<number | 'exit'> {
+  private async runSteps(steps: PipelineStep[]): Promise<number | 'exit'> {
     // Run nothing if a part of the line cannot run.
     const unknown = steps
       .map(({words}) => words[0] ?? 'help')
@@ -162,7 +162,7 @@ export class Shell implements Session {
         const result = await this.report(() => this.runStep(words))
         if (result === 'exit') return result
         code = result
-        if (this.signal) return exitCodeOf(this.signal)
+        if (this.signal) return toExitCode(this.signal)
       }
       if ((!isSkipped || code !== 0) && isSwitch(words, this.options.program)) switchCode = code
     }
@@ -290,7 +290,7 @@ export class Shell implements Session {
     if (!before) return [[], line]
     const {last} = before
     const words = withoutProgram(before.words)
-    const word = textOf(unquote(last))
+    const word = getWordText(unquote(last))
     const found = await this.options.program.complete([...this.wordsFor(words), word])
     const own = words.length === 0 ? Object.keys(OWN).filter((name) => name.startsWith(word)) : []
     const values = Array.isArray(found) ? found.map(({value}) => shellWord(value)) : filesFor(word)

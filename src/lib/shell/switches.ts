@@ -1,4 +1,4 @@
-import type {Program} from '../command.ts'
+import type {RunningProgram} from '../command.ts'
 import {flagWord} from '../flag-words.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
@@ -9,7 +9,7 @@ const HARMLESS = ['json', 'j', 'trace', 'timeout', 'colors', 'connection-name']
 const SELECTING = ['context:select', 'context:previous', 'context:unselect']
 
 /** Whether a command is meant to switch the server, account or domain of the commands after it. */
-export function isSwitch(words: string[], program: Program): boolean {
+export function isSwitch(words: string[], program: RunningProgram): boolean {
   const [name, ...args] = words
   if (name === 'use') return true
   if (name === 'set') return !areHarmless(args.filter((word) => word.startsWith('-')))
@@ -22,7 +22,7 @@ export function isSwitch(words: string[], program: Program): boolean {
 }
 
 /** Whether a line has such a command, even if the line cannot be run. */
-export function hasSwitch(line: string, program: Program): boolean {
+export function hasSwitch(line: string, program: RunningProgram): boolean {
   const commands = listWrittenCommands(line.replace(/^\s*!/, ''))
   return commands.some((words) => isSwitch(withoutProgram(words), program))
 }

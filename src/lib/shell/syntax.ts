@@ -6,13 +6,13 @@ type Piece = string | {variable: string}
 type Word = Piece[]
 
 /** Runs after the previous step: always, or only if that succeeded or failed. */
-export type Step = {after: ';' | '&&' | '||'; words: string[]}
+export type PipelineStep = {after: ';' | '&&' | '||'; words: string[]}
 
 /**
  * What a line means: commands of this program, or a script for the user's shell. `names` are the commands of this
  * program in the script.
  */
-export type Line = {kind: 'steps'; steps: Step[]} | {kind: 'script'; script: string; names: string[]}
+export type ShellLine = {kind: 'steps'; steps: PipelineStep[]} | {kind: 'script'; script: string; names: string[]}
 
 /** The line continues in the next one. */
 export class Unfinished extends UsageError {
@@ -27,7 +27,7 @@ export class Unfinished extends UsageError {
 
 /** A part of a line, up to `;`, `&&`, `||` or the end of the line. */
 type Part = {
-  after: Step['after']
+  after: PipelineStep['after']
   from: number
   to: number
   /** The words as they are written, up to the first pipe or redirection. */
@@ -242,7 +242,7 @@ function natsName(name: string): string {
  *
  * @throws UsageError if a variable is not set: without its value, a command could do something else
  */
-export const textOf = (word: Word): string =>
+export const getWordText = (word: Word): string =>
   word
     .map((piece) => {
       if (typeof piece === 'string') return piece
@@ -263,12 +263,12 @@ const toShell = (word: Word): string =>
  * @param isCommand whether a word is a command of this program
  * @throws Unfinished if the line continues in the next one, UsageError if it cannot be run
  */
-export function parseLine(line: string, isCommand: (name: string) => boolean): Line {
+export function parseLine(line: string, isCommand: (name: string) => boolean): ShellLine {
   const text = line.trimStart()
   if (text.startsWith('!')) return {kind: 'script', script: text.slice(1), names: []}
   const parts = split(text)
   if (parts.every(({operator}) => operator === undefined)) {
-    const steps = parts.map(({after, words}) => ({after, words: words.map((word) => textOf(unquote(word)))}))
+    const steps = parts.map(({after, words}) => ({after, words: words.map((word) => getWordText(unquote(word)))}))
     return {kind: 'steps', steps}
   }
 
@@ -312,7 +312,7 @@ export function wordsBefore(line: string): {words: string[]; last: string} | und
   const {words = [], operator} = split(`${line}x`).at(-1) ?? {}
   const last = words.at(-1)
   if (last === undefined || operator !== undefined) return undefined
-  return {words: words.slice(0, -1).map((word) => textOf(unquote(word))), last: last.slice(0, -1)}
+  return {words: words.slice(0, -1).map((word) => getWordText(unquote(word))), last: last.slice(0, -1)}
 }
 
 /** Joins lines until they are a whole command. */

@@ -3,7 +3,7 @@ import {loadServerFields} from '../expression/server-types.ts'
 import {ANY, objectType} from '../expression/types.ts'
 import {count, duration, Flags, type Given, readPattern, text} from '../flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {peersOf} from '../jetstream/cluster-info.ts'
+import {listPeers} from '../jetstream/cluster-info.ts'
 import {describeMissing} from '../jetstream/pages.ts'
 import {Criteria} from '../jetstream/pick.ts'
 import {listReachableStreams, type StreamInfo, streamNames} from '../jetstream/streams.ts'
@@ -32,7 +32,7 @@ export const findFlags = {
   ),
 }
 
-export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
+export type FindStreamOptions = Given<typeof findFlags> & {'api-level'?: number}
 
 /**
  * Lists the streams that match all filters, and describes those that cannot be checked (`missing`).
@@ -41,7 +41,7 @@ export type FindOptions = Given<typeof findFlags> & {'api-level'?: number}
  */
 export async function findStreams(
   api: JetStreamApi,
-  options: FindOptions,
+  options: FindStreamOptions,
   warn: (text: string) => void,
   isWanted = (_name: string) => true,
 ) {
@@ -69,7 +69,7 @@ function compileCondition(source: string): Condition {
 
 const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
 
-function criteriaOf(options: FindOptions, now: number): Criteria<StreamInfo> {
+function criteriaOf(options: FindStreamOptions, now: number): Criteria<StreamInfo> {
   const {idle, created, leader, 'api-level': level} = options
   const criteria = new Criteria<StreamInfo>(options.invert)
   const server = readPattern('--server-name', options['server-name'])
@@ -89,4 +89,4 @@ function criteriaOf(options: FindOptions, now: number): Criteria<StreamInfo> {
 }
 
 const serverNames = (cluster: StreamInfo['cluster']): string[] =>
-  [cluster?.leader ?? '', ...peersOf(cluster).map(({name}) => name)].filter(Boolean)
+  [cluster?.leader ?? '', ...listPeers(cluster).map(({name}) => name)].filter(Boolean)

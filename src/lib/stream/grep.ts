@@ -6,9 +6,9 @@ import {compileJsonPath} from '../json-path.ts'
 import type {Message} from '../message/headers.ts'
 import {headerLines} from '../message/record.ts'
 import {quote} from '../secrets.ts'
-import type {Stored} from './messages.ts'
+import type {StreamMessage} from './messages.ts'
 
-export type Place = 'body' | 'headers' | 'subject'
+export type GrepPlace = 'body' | 'headers' | 'subject'
 
 export type MatchOptions = {
   /** A JavaScript regular expression. It can be missing with `jsonPath`; then any value matches. */
@@ -19,7 +19,7 @@ export type MatchOptions = {
   /** Select messages that do not match. */
   invert?: boolean
   /** What to search. A header is searched as `Name: value`. */
-  places: Place[]
+  places: GrepPlace[]
   /** Search the values at this path of JSON bodies. */
   jsonPath?: string
 }
@@ -30,7 +30,7 @@ export function compileMatcher({places, jsonPath, invert = false, ...options}: M
   const texts = jsonPath === undefined ? undefined : compileJsonPath(jsonPath)
   const inJson = ({data}: Message) =>
     texts!(tryJson(toText(data))).some((v) => test(typeof v === 'string' ? v : toJson(v)))
-  const inPlace: {[place in Place]: (message: Message) => boolean} = {
+  const inPlace: {[place in GrepPlace]: (message: Message) => boolean} = {
     subject: ({subject}) => test(subject),
     headers: ({headers = []}) => headerLines(headers).some(test),
     body: texts ? inJson : ({data}) => test(toText(data)),
@@ -62,24 +62,24 @@ function toText(data: Uint8Array): string {
 }
 
 /** A message to show. `match` is false for context; `gap` is true if messages before it were omitted. */
-type Shown = {stored: Stored; match: boolean; gap: boolean}
+type Shown = {stored: StreamMessage; match: boolean; gap: boolean}
 
 /** Selects matches and the messages around them, each once, like `grep -B before -A after`. */
 export function contextWindow(before: number, after: number, show: (shown: Shown) => void) {
   /** Messages that are shown if a match follows. */
-  const held: Stored[] = []
+  const held: StreamMessage[] = []
   let following = 0
   let isGap = false
   let isFirst = true
 
-  const emit = (stored: Stored, match: boolean) => {
+  const emit = (stored: StreamMessage, match: boolean) => {
     show({stored, match, gap: isGap && !isFirst})
     isFirst = false
     isGap = false
   }
   return {
     /** @param stored must stay valid, because it may be shown later */
-    add(stored: Stored, match: boolean): void {
+    add(stored: StreamMessage, match: boolean): void {
       if (match) {
         for (const context of held.splice(0)) emit(context, false)
         emit(stored, true)

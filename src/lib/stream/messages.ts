@@ -6,7 +6,7 @@ import type {StoredMessage} from '../jetstream/read/get.ts'
 import {startOfLast} from '../jetstream/read/last.ts'
 import {type Position, parsePosition} from '../jetstream/read/position.ts'
 import type {Slice} from '../jetstream/read/slice.ts'
-import {currentEnd, type StreamState, streamState} from '../jetstream/read/start.ts'
+import {currentEnd, type SequenceRange, streamState} from '../jetstream/read/start.ts'
 import {decodeHeaders, type HeaderList, type Message} from '../message/headers.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../message/record.ts'
 import {dateTime, duration} from '../output/human.ts'
@@ -16,16 +16,16 @@ import type {Delivered} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 
 /** A message of a stream. The time is in milliseconds since the epoch. */
-export type Stored = {message: Message; sequence: Integer; time: number}
+export type StreamMessage = {message: Message; sequence: Integer; time: number}
 
 /** The body is not copied. The reply subject belongs to the consumer, not to the message. */
-export function toStored(frame: Frame, {sequence, time}: Delivered): Stored {
+export function toStored(frame: Frame, {sequence, time}: Delivered): StreamMessage {
   const message: Message = {subject: frame.subject, data: frame.body}
   if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
   return {message, sequence, time}
 }
 
-function renderStored({message, sequence, time}: Stored): Uint8Array {
+function renderStored({message, sequence, time}: StreamMessage): Uint8Array {
   const headline = `[${sequence}] Subject: ${message.subject} Received: ${dateTime(new Date(time))}\n`
   return render(headline + indent(message.headers, ''), message)
 }
@@ -71,7 +71,7 @@ export class MessageWriter {
    * @param stored `stream` is needed if messages are from several streams
    * @param extra more members for the JSON: `,"name":value`
    */
-  write(stored: Stored & {stream?: string}, extra = ''): void {
+  write(stored: StreamMessage & {stream?: string}, extra = ''): void {
     const {message, sequence, time} = stored
     const {form, format, decoder} = this.printing
     decoder?.apply(message)
@@ -113,7 +113,7 @@ export const RANGE_CONTRADICTIONS: Contradictions<Range> = {last: ['from', 'to']
  * @param warn called if the user is not permitted to find out where the stream ends
  * @throws ApiError if the stream does not exist; CliError if --last is not permitted
  */
-export async function sliceOf(api: JetStreamApi, stream: string, range: Range, warn: (text: string) => void) {
+export async function resolveSlice(api: JetStreamApi, stream: string, range: Range, warn: (text: string) => void) {
   const {subject: subjects = [], from = {sequence: 1}, to, last, follow} = range
   const slice = {stream, subjects}
   if (last !== undefined) {
@@ -128,7 +128,7 @@ export async function sliceOf(api: JetStreamApi, stream: string, range: Range, w
   return unlessEmpty({...slice, start: from, end: least(to.sequence, state?.lastSequence ?? to.sequence)}, state)
 }
 
-function unlessEmpty(slice: Slice & {start: Position}, state: StreamState | undefined): Slice | undefined {
+function unlessEmpty(slice: Slice & {start: Position}, state: SequenceRange | undefined): Slice | undefined {
   const {start, end} = slice
   if (!state) return slice
   const isBeyond = 'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!

@@ -70,7 +70,7 @@ function placement(value: StreamInfo['config']['placement']): string {
 
 export type Replication = {stream: string; kind: 'Mirror' | 'Source'; state: SourceState}
 
-export function replicationsOf(streams: StreamInfo[]): Replication[] {
+export function listReplications(streams: StreamInfo[]): Replication[] {
   return streams.flatMap(({config, mirror, sources}): Replication[] => [
     ...(mirror ? [{stream: config.name, kind: 'Mirror' as const, state: mirror}] : []),
     ...(sources ?? []).toSorted(byName).map((state) => ({stream: config.name, kind: 'Source' as const, state})),

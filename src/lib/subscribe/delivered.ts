@@ -12,7 +12,7 @@ import {delay} from '../timer.ts'
 import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 import {DecodingWriter, FormatWriter} from './decoding.ts'
-import {JsonWriter, type Origin, RawWriter, type Received, StreamWriter, type Writer} from './writers.ts'
+import {JsonWriter, type MessageOrigin, RawWriter, type Received, StreamWriter, type Writer} from './writers.ts'
 
 export type DeliveredRecord = MessageRecord & {
   stream: string
@@ -72,7 +72,7 @@ type PrintOptions = {
 class Printer implements Receiver {
   private readonly writer: Writer
   private readonly acknowledger: Acknowledger | undefined
-  private readonly origin: Origin
+  private readonly origin: MessageOrigin
   private readonly output: OutputStream
   private readonly options: PrintOptions
   /** Reply subjects of printed messages that are not acknowledged yet. */

@@ -62,7 +62,7 @@ export class Reception implements Listener {
   private readonly plan: ReceptionOptions
   private readonly recipient: Recipient
   private readonly hooks: Hooks
-  private readonly limits: Limits
+  private readonly limits: ReceptionLimits
   /** Reused for all messages. */
   private readonly numbered: Numbered = {number: 0, isReply: false}
   private readonly openRequests = new Map<string, number>()
@@ -78,7 +78,7 @@ export class Reception implements Listener {
     this.recipient = recipient
     this.hooks = hooks
     this.over.catch(() => {})
-    this.limits = new Limits(plan, this.over.resolve, () => this.paused)
+    this.limits = new ReceptionLimits(plan, this.over.resolve, () => this.paused)
   }
 
   async run(nc: NatsConnection, interrupt: AbortSignal): Promise<void> {
@@ -208,7 +208,7 @@ export class Reception implements Listener {
 const often = (times: number) => (times === 1 ? 'once' : `${times} times`)
 
 /** Counts received messages, and calls `finish` after too long without one. */
-export class Limits {
+export class ReceptionLimits {
   received = 0
   private readonly options: LimitOptions
   private readonly finish: () => void

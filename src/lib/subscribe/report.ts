@@ -6,7 +6,7 @@ import {write} from '../output/stdout.ts'
 import {renderTable} from '../output/table.ts'
 import {columns, rows} from '../output/terminal.ts'
 import type {Frame} from '../wire/scanner.ts'
-import type {Sink} from './writers.ts'
+import type {MessageSink} from './writers.ts'
 
 const REDRAW_MS = 1000
 /** Further subjects are counted together, to limit memory when every message has its own. */
@@ -27,7 +27,7 @@ export type ReportOptions = {
 }
 
 /** Counts messages and bytes by subject, and shows those with the most. */
-export class Report implements Sink {
+export class Report implements MessageSink {
   private readonly options: ReportOptions
   private readonly counts = new Map<string, Count>()
   private readonly bySubscription = new Map<number, Count>()
@@ -114,7 +114,7 @@ const sum = (counts: Count[]) => ({
 type Rate = {subject: string; messages: number; history: number[]}
 
 /** Plots the message rate of each subscription in the terminal. */
-export class Graph implements Sink {
+export class Graph implements MessageSink {
   private readonly rates = new Map<number, Rate>()
   private readonly screen = new LiveScreen()
   private readonly timer: NodeJS.Timeout

@@ -4,12 +4,12 @@ import type {OutputStream} from '../output/stream.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
 import type {ReportResult} from './report.ts'
-import {AcknowledgingWriter, JsonWriter, RawWriter, type Sink, TextWriter, type Writer} from './writers.ts'
+import {AcknowledgingWriter, JsonWriter, RawWriter, type MessageSink, TextWriter, type Writer} from './writers.ts'
 
 const DEFAULT_TOP = 10
 
 /** A sink, and the result of the command after the sink has ended. */
-export type OpenSink = {sink: Sink; result?: () => ReportResult}
+export type OpenSink = {sink: MessageSink; result?: () => ReportResult}
 
 /** Opens the sink that the flags ask for. Less common ones are loaded only when used. */
 export async function openSink(

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '../errors.ts'
 import {Translation} from '../message/program.ts'
 import {counted} from '../output/human.ts'
 import type {Frame} from '../wire/scanner.ts'
-import {type Details, type Received, type Sink, toReceived, type Writer} from './writers.ts'
+import {type Details, type Received, type MessageSink, toReceived, type Writer} from './writers.ts'
 
 /** Receiving pauses when this many bytes wait for the program. */
 const QUEUE_BYTES = 4 * 1024 * 1024
@@ -10,7 +10,7 @@ const QUEUE_BYTES = 4 * 1024 * 1024
 const GRACE_MS = 300
 
 /** Passes every body through a program, one at a time, and writes its output. */
-export class TranslatingSink implements Sink {
+export class TranslatingSink implements MessageSink {
   private readonly translation: Translation
   private readonly writer: Writer
   private readonly warn: (text: string) => void

@@ -10,7 +10,7 @@ import type {Frame} from '../wire/scanner.ts'
 import type {Numbered, Recipient} from './reception.ts'
 
 /** The source of messages of a stream. */
-export type Origin = {
+export type MessageOrigin = {
   stream: string
   /** Absent if the stream is read with a temporary consumer, or without one. */
   consumer?: string
@@ -20,9 +20,9 @@ export type Origin = {
   direct?: boolean
 }
 
-export type Details = Numbered & {from?: {origin: Origin; delivered: Delivered}}
+export type Details = Numbered & {from?: {origin: MessageOrigin; delivered: Delivered}}
 
-export interface Sink extends Recipient {
+export interface MessageSink extends Recipient {
   message(frame: Frame, details: Details): void
   /** Resolves when all messages so far are processed; undefined if they are. */
   readonly working?: Promise<void> | undefined
@@ -36,7 +36,7 @@ export type Received = {
   /** When it was received, or stored in its stream, in milliseconds since the epoch, with a fraction. */
   time: number
   /** Absent for a message that does not come from a stream. */
-  place?: Origin & Delivered
+  place?: MessageOrigin & Delivered
   /** The reply subject of the message, or of its delivery by a consumer. */
   reply?: string
   /** Where to send the acknowledgement; absent if none is to be sent. */
@@ -44,7 +44,7 @@ export type Received = {
 }
 
 /** Writes received messages in one format. */
-export abstract class Writer implements Sink {
+export abstract class Writer implements MessageSink {
   message(frame: Frame, details: Details): void {
     this.write(toReceived(frame, details))
   }
@@ -66,7 +66,7 @@ export type Parts = PrintedParts & {timestamp?: boolean; deltaTime?: boolean}
 const now = () => performance.timeOrigin + performance.now()
 
 /** The body is only valid as long as the frame. */
-export function messageOf(frame: Frame): Message {
+export function toMessage(frame: Frame): Message {
   const message: Message = {subject: frame.subject, data: frame.body}
   if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
   return message
@@ -74,7 +74,7 @@ export function messageOf(frame: Frame): Message {
 
 /** The body is only valid as long as the frame. */
 export function toReceived(frame: Frame, {number, isReply, from}: Details): Received {
-  const message = messageOf(frame)
+  const message = toMessage(frame)
   const reply = frame.replyEnd > frame.replyStart ? frame.reply : undefined
   const isAcknowledged = from ? from.origin.acknowledged : reply?.startsWith('$JS.ACK.')
   const acknowledgeTo = isAcknowledged ? reply : undefined
@@ -145,7 +145,7 @@ export class TextWriter extends StreamWriter {
   }
 }
 
-function placeOf({subject}: Message, place: Origin & Delivered): string {
+function placeOf({subject}: Message, place: MessageOrigin & Delivered): string {
   const {stream, direct, sequence, deliveries = 1, pending} = place
   const time = dateTime(new Date(place.time))
   if (direct)
@@ -186,7 +186,7 @@ type PlaceMembers = {
   pending: number
 }
 
-function toMembers(place: Origin & Delivered): PlaceMembers {
+function toMembers(place: MessageOrigin & Delivered): PlaceMembers {
   const {stream, consumer, sequence, consumerSequence, deliveries, pending} = place
   return {
     stream,

@@ -6,7 +6,7 @@ import {conform} from './conform.ts'
 export const METADATA_FILE = 'audit_gather_metadata.json'
 
 /** Data that is missing from an archive. */
-export type Problem = Fault & {
+export type ArchiveProblem = Fault & {
   /** The missing data, by the name of its files: `jetstream_info`. */
   artifact?: string
   /** Whether the server did not answer at all. */
@@ -23,7 +23,7 @@ export const METADATA = {
   version: '',
   /** Whether all requested data was collected. */
   complete: true,
-  problems: [{server: '', problem: '', code: 0, artifact: '', silent: false}] as Problem[],
+  problems: [{server: '', problem: '', code: 0, artifact: '', silent: false}] as ArchiveProblem[],
   /** Data excluded by flags, by their names: `streams`. */
   left_out: [''],
 }
@@ -36,7 +36,7 @@ export function parseMetadata(text: string | undefined): Metadata {
 }
 
 /** `N3: it did not answer (jetstream_info)` */
-export const describeProblem = ({server, problem, artifact}: Problem): string =>
+export const describeProblem = ({server, problem, artifact}: ArchiveProblem): string =>
   `${server ? `${server}: ` : ''}${problem}${artifact ? ` (${artifact})` : ''}`
 
 /** The folder for servers outside a cluster. */

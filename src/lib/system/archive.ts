@@ -10,11 +10,11 @@ import {
   describeFaults,
   isSelected,
   KINDS,
-  type Kind,
+  type EndpointKind,
   noSuchServer,
-  type Outcome,
+  type RequestOutcome,
   type Question,
-  type Selection,
+  type ServerSelection,
   type Servers,
   withAccountId,
 } from './servers.ts'
@@ -93,7 +93,7 @@ export class Archive implements Servers {
   }
 
   /** Ignores all options except the account, because the others were applied when the data was collected. */
-  async ask(given: Question, read: (answer: Answer) => void): Promise<Outcome> {
+  async ask(given: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
     const question = await withAccountId(this, given, this.accounts)
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
@@ -130,7 +130,7 @@ export class Archive implements Servers {
   }
 
   /** Names of the selected servers, except those in `known`. */
-  private async otherServers(known: Set<string>, select: Selection): Promise<string[]> {
+  private async otherServers(known: Set<string>, select: ServerSelection): Promise<string[]> {
     const names: string[] = []
     for (const member of this.members.values())
       if (!known.has(member.name) && (await this.maySelect(member, select))) names.push(member.name)
@@ -138,7 +138,7 @@ export class Archive implements Servers {
   }
 
   /** Whether a server matches, as far as the archive shows. */
-  private async maySelect({name, cluster, response}: Member, select: Selection): Promise<boolean> {
+  private async maySelect({name, cluster, response}: Member, select: ServerSelection): Promise<boolean> {
     if (select.name && select.name !== name) return false
     if (select.cluster && cluster !== undefined && select.cluster !== cluster) return false
     if (!select.id && !select.host && !select.tags?.length) return true
@@ -148,14 +148,14 @@ export class Archive implements Servers {
   }
 
   /** Why a response is missing. */
-  private absence(kind: Kind, server: string | undefined): Fault {
+  private absence(kind: EndpointKind, server: string | undefined): Fault {
     const {file} = KINDS[kind]
     const own = this.metadata.problems.filter((problem) => server && problem.server === server)
     const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {problem: 'it is not in the archive'}
     return {server, problem}
   }
 
-  private textsOf(kind: Kind, options: Owner): AsyncIterable<string> {
+  private textsOf(kind: EndpointKind, options: Owner): AsyncIterable<string> {
     const answers = this.answersTo(kind, options)
     const isOfAll = options.account === undefined && options.acc === undefined
     return kind === 'CONNZ' && isOfAll ? archivedConnections(answers, () => this.accountConnections()) : answers
@@ -169,7 +169,7 @@ export class Archive implements Servers {
     }
   }
 
-  private async *answersTo(kind: Kind, {account, acc: owner = account}: Owner): AsyncIterable<string> {
+  private async *answersTo(kind: EndpointKind, {account, acc: owner = account}: Owner): AsyncIterable<string> {
     const place = owner === undefined ? undefined : answersOfAccount(kind, owner)
     const {folder, file} = place ?? {folder: 'capture/clusters/', file: KINDS[kind].file}
     for (const entry of this.answers.get(`${folder}${file}`) ?? []) {

@@ -5,7 +5,7 @@ import {toJson} from '../json.ts'
 import {type Answer, isFault, readAnswer, type ServerInfo} from './answer.ts'
 import {toFolderName} from './archive-format.ts'
 import {conform, conformEach, integers, pick} from './conform.ts'
-import {KINDS, type Kind, type Outcome, type Question, type Servers} from './servers.ts'
+import {KINDS, type EndpointKind, type RequestOutcome, type Question, type Servers} from './servers.ts'
 
 /** The location of an account's data in an archive: `capture/accounts/APP/servers/`, `account_connections`. */
 type Place = {
@@ -16,7 +16,7 @@ type Place = {
 }
 
 /** Finds the responses about an account. The Go client writes the same files. */
-export function answersOfAccount(kind: Kind, account: string): Place {
+export function answersOfAccount(kind: EndpointKind, account: string): Place {
   const folder = `capture/accounts/${toFolderName(account)}/servers/`
   switch (kind) {
     case 'ACCOUNTZ':
@@ -116,7 +116,7 @@ export async function askStatistics(
   archive: Servers,
   {select, expect}: Pick<Question, 'select' | 'expect'>,
   read: (answer: Answer) => void,
-): Promise<Outcome> {
+): Promise<RequestOutcome> {
   const [routes, gateways] = [await dataOf(archive, 'ROUTEZ'), await dataOf(archive, 'GATEWAYZ')]
   return archive.ask({kind: 'VARZ', select, expect}, (answer) => {
     const {id} = answer.server
@@ -132,7 +132,7 @@ export async function askStatistics(
 }
 
 /** The responses by server id; empty if the archive has none of this kind. */
-async function dataOf(archive: Servers, kind: Kind): Promise<Map<string, Json>> {
+async function dataOf(archive: Servers, kind: EndpointKind): Promise<Map<string, Json>> {
   const data = new Map<string, Json>()
   await archive
     .ask({kind}, (answer) => data.set(answer.server.id, answer.data))

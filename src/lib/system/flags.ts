@@ -1,6 +1,6 @@
 import {emptyIsNone, Flags, filterFlag, text, valueFlag} from '../flags.ts'
 import {parseDuration} from '../units.ts'
-import type {Selection} from './servers.ts'
+import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>
   Flags.string({...emptyIsNone, helpValue: 'TAG', multiple: true, multipleNonGreedy: true, summary})
@@ -11,7 +11,7 @@ export const selection = {
   tags: tagsFlag('Only servers with this tag (repeatable: all must match)'),
 }
 
-export const selected = ({host, cluster, tags}: {host?: string; cluster?: string; tags?: string[]}): Selection => ({
+export const selected = ({host, cluster, tags}: {host?: string; cluster?: string; tags?: string[]}): ServerSelection => ({
   name: host,
   cluster,
   tags,

@@ -1,7 +1,7 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {isRefusal} from '../connection/flush.ts'
 import {CliError, ExitCode} from '../errors.ts'
-import {integerOf} from '../integers.ts'
+import {readInteger} from '../integers.ts'
 import {toJson} from '../json.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {goDuration} from '../output/human.ts'
@@ -16,11 +16,11 @@ import {
   KINDS,
   noSuchServer,
   noSystemAccount,
-  type Outcome,
+  type RequestOutcome,
   type Question,
-  type Selection,
+  type ServerSelection,
   type Servers,
-  subjectOf,
+  getRequestSubject,
   withAccountId,
   withSelection,
 } from './servers.ts'
@@ -43,13 +43,13 @@ export class LiveServers implements Servers {
     this.timeout = timeout
   }
 
-  async ask(question: Question, read: (answer: Answer) => void): Promise<Outcome> {
+  async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
     const translated = await withAccountId(this, question, this.accounts)
     if (question.server) return this.askOne(question.server, translated, read)
     return new Broadcast(this.nc, this.timeout, translated, read).run()
   }
 
-  private async askOne(server: ServerInfo, question: Question, read: (answer: Answer) => void): Promise<Outcome> {
+  private async askOne(server: ServerInfo, question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
     const faults: Fault[] = []
     for await (const answer of askServer(this.nc, server, question, this.timeout)) {
       if (isFault(answer)) faults.push(answer)
@@ -101,7 +101,7 @@ class Broadcast {
     this.inbox = createInbox(inboxPrefix(nc))
   }
 
-  async run(): Promise<Outcome> {
+  async run(): Promise<RequestOutcome> {
     const ended = new Promise<void>((resolve, reject) => {
       this.end = (error) => {
         this.isOver = true
@@ -152,7 +152,7 @@ class Broadcast {
 
   private askAll(): void {
     const {kind, options = {}, select = {}} = this.question
-    this.request(subjectOf(kind), withSelection(options, select), 0)
+    this.request(getRequestSubject(kind), withSelection(options, select), 0)
     this.checkPermission()
   }
 
@@ -184,7 +184,7 @@ class Broadcast {
   private takePing(answer: Answer | Fault): void {
     if (isFault(answer)) return
     this.known.set(answer.server.id, answer.server)
-    this.active = Math.max(this.active, Number(integerOf(answer.data.active_servers)))
+    this.active = Math.max(this.active, Number(readInteger(answer.data.active_servers)))
     if (this.requests.has('0')) return
     if (this.active <= MAX_CONCURRENT) this.askAll()
     else if (isSelected(answer.server, this.question.select ?? {})) this.queue.push(answer.server)
@@ -221,7 +221,7 @@ class Broadcast {
     return this.active > 0 && this.known.size >= this.active && this.missing(select).length === 0
   }
 
-  private missing(select: Selection): ServerInfo[] {
+  private missing(select: ServerSelection): ServerInfo[] {
     const hasFailed = (name: string) => this.faults.some(({server}) => server === name)
     return [...this.known.values()].filter(
       (server) => isSelected(server, select) && !this.done.has(server.id) && !hasFailed(server.name),
@@ -237,7 +237,7 @@ class Broadcast {
     this.cancel = after(last === 0 ? timeout : Math.min(timeout, silence), () => this.end())
   }
 
-  private outcome(): Outcome {
+  private outcome(): RequestOutcome {
     const {expect = Infinity, select = {}} = this.question
     const {active, known, faults} = this
     if (this.begun.size === 0) throw this.failure(select)
@@ -255,7 +255,7 @@ class Broadcast {
   }
 
   /** The error when no server responded. */
-  private failure(select: Selection): CliError {
+  private failure(select: ServerSelection): CliError {
     const known = [...this.known.values()]
     if (this.faults.length > 0) return new CliError(`no server could answer: ${describeFaults(this.faults)}`)
     if (this.withoutResponders.has('0') && known.length > 0)
@@ -268,7 +268,7 @@ class Broadcast {
         this.active - known.length,
       )
     checkLiveness(this.nc)
-    return new CliError(`no server answered on ${subjectOf(this.question.kind)} within ${goDuration(this.timeout)}`, {
+    return new CliError(`no server answered on ${getRequestSubject(this.question.kind)} within ${goDuration(this.timeout)}`, {
       exitCode: ExitCode.Timeout,
       hint: 'raise --timeout to wait longer',
     })

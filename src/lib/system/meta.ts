@@ -1,9 +1,9 @@
-import {type Settings, sourceOf} from '../connection/settings.ts'
+import {type Settings, describeSource} from '../connection/settings.ts'
 import {CliError, ExitCode, UsageError} from '../errors.ts'
-import type {Group, PeerInfo} from '../jetstream/cluster-info.ts'
+import type {RaftGroup, PeerInfo} from '../jetstream/cluster-info.ts'
 import type {Answer} from './answer.ts'
 import {conform} from './conform.ts'
-import {answersOf, type Servers} from './servers.ts'
+import {collectAnswers, type Servers} from './servers.ts'
 
 /**
  * The Raft group of all servers with JetStream, in one cluster or several joined by gateways. Its leader places all
@@ -19,7 +19,7 @@ const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
  * @param answers JSZ responses of all servers
  * @throws CliError if there are several groups, such as a hub and its leaf nodes: any of them could handle a request
  */
-export function metaGroupOf(answers: Answer[]): MetaGroup | undefined {
+export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
   const led = answers.flatMap(({server, data}) => {
     const meta = conform(data.meta_cluster, META)
     return meta.leader !== '' && meta.leader === server.name ? [meta] : []
@@ -42,16 +42,16 @@ export async function readMetaGroup(
   servers: Servers,
   {domain, ...options}: {expect?: number; maxSilence?: number; domain?: string} = {},
 ): Promise<MetaGroup & {running: string[]}> {
-  const all = await answersOf(servers, {kind: 'JSZ', ...options})
+  const all = await collectAnswers(servers, {kind: 'JSZ', ...options})
   const answers = all.answers.filter(({server}) => domain === undefined || server.domain === domain)
-  const group = metaGroupOf(answers)
+  const group = findMetaGroup(answers)
   if (group) return {...group, running: answers.map(({server}) => server.name)}
   if (answers.some(({data}) => data.meta_cluster)) throw new CliError('the JetStream cluster has no leader')
   throw new CliError('there is no JetStream cluster here', {hint: 'a single server has no meta leader'})
 }
 
 /** The group for `stepDown`. @param expect number of running servers */
-export const metaLeadership = (servers: Servers, expect: number): Group => ({
+export const metaLeadership = (servers: Servers, expect: number): RaftGroup => ({
   title: 'the JetStream cluster',
   requesting: (old, size) => `Requesting leader step down of "${old}" in a ${size} peer RAFT group`,
   subject: 'META.LEADER.STEPDOWN',
@@ -63,7 +63,7 @@ export function refuseForeignApi(settings: Settings): void {
   for (const name of ['js-domain', 'js-api-prefix'] as const) {
     const setting = settings[name]
     if (!setting) continue
-    const problem = `${sourceOf(setting, name)}: the system account only has the JetStream API of its own cluster`
+    const problem = `${describeSource(setting, name)}: the system account only has the JetStream API of its own cluster`
     throw new UsageError(problem, 'remove it, and connect to a server of the intended cluster')
   }
 }

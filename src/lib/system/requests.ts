@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../errors.ts'
-import {integerOf} from '../integers.ts'
+import {readInteger} from '../integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {parseJson, toJson} from '../json.ts'
 import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo, STOPPED} from './answer.ts'
@@ -53,7 +53,7 @@ export function nextPage({kind, onePage, options = {}}: Question, data: Json, of
   const entries = data[list]
   if (!Array.isArray(entries) || entries.length === 0) return undefined
   const next = offset + entries.length
-  return next < integerOf(data[total!]) ? next : undefined
+  return next < readInteger(data[total!]) ? next : undefined
 }
 
 /** Whether a page is empty because the total also counts filtered entries. */

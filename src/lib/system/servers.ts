@@ -29,12 +29,12 @@ export const KINDS = {
 
 /** @param file the folder of its responses in an archive */
 export type KindFacts = {file: string; subject?: string; list?: string; total?: string}
-export type Kind = keyof typeof KINDS
+export type EndpointKind = keyof typeof KINDS
 
-export const subjectOf = (kind: Kind): string => (KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
+export const getRequestSubject = (kind: EndpointKind): string => (KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
 
 /** Selects the servers that match all of these. */
-export type Selection = {
+export type ServerSelection = {
   name?: string
   /** The server's id, which changes with each restart. */
   id?: string
@@ -46,10 +46,10 @@ export type Selection = {
 }
 
 export type Question = {
-  kind: Kind
+  kind: EndpointKind
   /** Options of the endpoint, by their JSON names: `{subscriptions: true, acc: 'APP'}`. */
   options?: object
-  select?: Selection
+  select?: ServerSelection
   /** Send the request to this server only. */
   server?: ServerInfo
   /** Stop after responses from this many servers (default: all active servers). */
@@ -60,7 +60,7 @@ export type Question = {
   onePage?: boolean
 }
 
-export type Outcome = {
+export type RequestOutcome = {
   /** One for each server that failed or did not respond: see `complete`. */
   faults: Fault[]
   /** Number of active or expected servers, selected or not; 0 if unknown. */
@@ -75,10 +75,10 @@ export type Servers = {
    * @throws CliError if no server responded: none matches (3), the user has no access to the system account (4), or a
    *   timeout (6)
    */
-  ask(question: Question, read: (answer: Answer) => void): Promise<Outcome>
+  ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome>
 }
 
-export async function answersOf(servers: Servers, question: Question): Promise<Outcome & {answers: Answer[]}> {
+export async function collectAnswers(servers: Servers, question: Question): Promise<RequestOutcome & {answers: Answer[]}> {
   const answers: Answer[] = []
   return {...(await servers.ask(question, (answer) => answers.push(answer))), answers}
 }
@@ -119,7 +119,7 @@ export const noSystemAccount = (): CliError =>
   })
 
 /** @param names all known servers @param silent number of other servers, which did not respond and may match */
-export function noSuchServer(select: Selection, names: string[], silent = 0): CliError {
+export function noSuchServer(select: ServerSelection, names: string[], silent = 0): CliError {
   const known = names.toSorted().join(', ')
   if (silent > 0)
     return new CliError(`no server with ${describeSelection(select)} answered`, {
@@ -134,20 +134,20 @@ export function noSuchServer(select: Selection, names: string[], silent = 0): Cl
 
 /** The name of the only server. @throws UsageError that lists the servers if there are several */
 export async function onlyServer(servers: Servers): Promise<string> {
-  const {answers, active} = await answersOf(servers, {kind: 'STATSZ'})
+  const {answers, active} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
   if (names.length === 1 && active <= 1) return names[0]!
   throw new UsageError('no server given, and there are several', `name one of ${names.join(', ')}`)
 }
 
 /** Selects a server by its name or its id (`NCZFH2…`, a public NKEY). */
-export const byNameOrId = (word: string): Selection => (/^N[A-Z2-7]{55}$/.test(word) ? {id: word} : {name: word})
+export const byNameOrId = (word: string): ServerSelection => (/^N[A-Z2-7]{55}$/.test(word) ? {id: word} : {name: word})
 
 /**
  * Adds a selection to the options of a request. Servers before 2.11 also match a part of a name: check them with
  * `isSelected`.
  */
-export function withSelection(options: object, {name, host, cluster, tags}: Selection): object {
+export function withSelection(options: object, {name, host, cluster, tags}: ServerSelection): object {
   const filter = {
     ...(name ? {server_name: name} : {}),
     ...(host ? {host} : {}),
@@ -158,7 +158,7 @@ export function withSelection(options: object, {name, host, cluster, tags}: Sele
 }
 
 /** Whether a server matches. Names match as a whole: `n1` is not `n10`. */
-export function isSelected(server: ServerInfo, {name, id, host, cluster, tags = []}: Selection): boolean {
+export function isSelected(server: ServerInfo, {name, id, host, cluster, tags = []}: ServerSelection): boolean {
   const own = server.tags.map((tag) => tag.toLowerCase())
   return (
     (!name || server.name === name) &&
@@ -170,7 +170,7 @@ export function isSelected(server: ServerInfo, {name, id, host, cluster, tags = 
 }
 
 /** `name N1, cluster C1, tag az:1` */
-const describeSelection = ({tags = [], ...select}: Selection): string =>
+const describeSelection = ({tags = [], ...select}: ServerSelection): string =>
   [
     ...(['name', 'id', 'host', 'cluster'] as const).flatMap((field) =>
       select[field] ? `${field} ${select[field]}` : [],
@@ -194,7 +194,7 @@ const LIST = {system_account: '', accounts: ['']}
 export async function accountId(servers: Servers, name: string): Promise<string> {
   if (PUBLIC_KEY.test(name)) return name
   // An archive may have no accounts.
-  const {answers} = await answersOf(servers, {kind: 'ACCOUNTZ'}).catch(nothing)
+  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(nothing)
   const owners = new Map<string, ServerInfo>()
   let isOperatorMode = false
   for (const {server, data} of answers) {
@@ -208,7 +208,7 @@ export async function accountId(servers: Servers, name: string): Promise<string>
   const ids = [...owners].filter(([id]) => PUBLIC_KEY.test(id))
   await forEachConcurrently(ids, MAX_CONCURRENT, async ([account, server]) => {
     const question: Question = {kind: 'ACCOUNTZ', options: {account}, server}
-    for (const {data} of (await answersOf(servers, question).catch(nothing)).answers)
+    for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers)
       if (conform(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) found.add(account)
   })
   if (found.size === 0)

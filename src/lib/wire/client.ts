@@ -1,7 +1,7 @@
 import {type Authenticator, type NatsConnection, type Status, setTransportFactory} from '@nats-io/nats-core/internal'
 import {Connection, type Handler} from './connection.ts'
 import {isTemporary} from './fault.ts'
-import {addressOf, type Route, type Server} from './server.ts'
+import {formatAddress, type Route, type Server} from './server.ts'
 import {Transport, type TransportOwner} from './transport.ts'
 
 export type ClientOptions = Omit<Route, 'server' | 'certified'> & {
@@ -31,7 +31,7 @@ export class Client implements TransportOwner {
     setTransportFactory({factory: () => new Transport()})
     this.connection = new Connection((status) => this.react(status), {
       owner: this,
-      servers: [addressOf(first)],
+      servers: [formatAddress(first)],
       name,
       timeout,
       inboxPrefix,
@@ -65,7 +65,7 @@ export class Client implements TransportOwner {
 
   serverAt(address: string): Server {
     const {first, options} = this
-    return [first, ...options.servers].find((server) => addressOf(server) === address) ?? first
+    return [first, ...options.servers].find((server) => formatAddress(server) === address) ?? first
   }
 
   /** Connects to the first server. Later it reconnects to any of them. */
@@ -82,16 +82,16 @@ export class Client implements TransportOwner {
       void handler.close(this.fault)
       throw this.fault
     }
-    for (const server of options.servers) if (server !== first) handler.servers.addServer(addressOf(server))
+    for (const server of options.servers) if (server !== first) handler.servers.addServer(formatAddress(server))
     return this.connection
   }
 
   dial(transport: Transport, {hostname: host, port, tlsName}: Parameters<TransportOwner['dial']>[1]): Route {
     this.transport = transport
     this.fault = undefined
-    const address = addressOf({host, port})
+    const address = formatAddress({host, port})
     const given = this.serverAt(address)
-    const isGiven = addressOf(given) === address
+    const isGiven = formatAddress(given) === address
     return {
       ...this.options,
       server: isGiven ? given : {...given, host, port},

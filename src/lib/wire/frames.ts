@@ -3,7 +3,7 @@ import {frame} from './flood.ts'
 /** Large enough for fast writes, small enough to react quickly to ^C. */
 const BLOCK_BYTES = 1024 * 1024
 
-export type Message = {subject: string; reply?: string; headers?: Uint8Array; data: Uint8Array}
+export type FrameMessage = {subject: string; reply?: string; headers?: Uint8Array; data: Uint8Array}
 
 /** Changes the bytes that differ between messages, in the frame of message `index` at offset `at`. */
 export type Vary = (block: Buffer, at: number, index: number) => void
@@ -16,7 +16,7 @@ export class Frames {
   private readonly vary: Vary | undefined
 
   /** @param most maximum number of messages in a block */
-  constructor(message: Message, vary?: Vary, most = Infinity) {
+  constructor(message: FrameMessage, vary?: Vary, most = Infinity) {
     const bytes = frame(message)
     this.size = bytes.length
     this.perBlock = Math.max(1, Math.min(most, Math.floor(BLOCK_BYTES / bytes.length)))
@@ -52,7 +52,7 @@ export class Frames {
 }
 
 /** The offsets of the parts of a message in its operation. */
-export function layout(message: Message): {subjectEnd: number; replyEnd: number; headers: number; body: number} {
+export function layout(message: FrameMessage): {subjectEnd: number; replyEnd: number; headers: number; body: number} {
   const {subject, reply, headers, data} = message
   const subjectEnd = (headers ? 5 : 4) + Buffer.byteLength(subject)
   const body = frame(message).length - 2 - data.length

@@ -1,6 +1,6 @@
 import type {TLSSocket} from 'node:tls'
 import type {Msg, MsgHdrs, NatsConnection, NatsConnectionImpl, ProtocolHandler} from '@nats-io/nats-core/internal'
-import {addressOf} from './server.ts'
+import {formatAddress} from './server.ts'
 import type {ShownCertificate, Transport} from './transport.ts'
 
 /*
@@ -11,11 +11,11 @@ import type {ShownCertificate, Transport} from './transport.ts'
 export {compare, parseSemVer} from '@nats-io/nats-core/internal'
 
 /** The protocol handler of a connection, which outlives reconnects. */
-export const handlerOf = (nc: NatsConnection): ProtocolHandler => (nc as NatsConnectionImpl).protocol
+export const getProtocolHandler = (nc: NatsConnection): ProtocolHandler => (nc as NatsConnectionImpl).protocol
 
-export const transportOf = (nc: NatsConnection) => handlerOf(nc).transport as Transport | undefined
+export const getTransport = (nc: NatsConnection) => getProtocolHandler(nc).transport as Transport | undefined
 
-export const isConnected = (nc: NatsConnection): boolean => handlerOf(nc).connected
+export const isConnected = (nc: NatsConnection): boolean => getProtocolHandler(nc).connected
 
 /** The subject prefix of replies: `_INBOX`, or that of --inbox-prefix or the context. */
 export const inboxPrefix = (nc: NatsConnection): string => (nc as NatsConnectionImpl).options.inboxPrefix ?? '_INBOX'
@@ -29,8 +29,8 @@ export function headerBlock(msg: Msg): Uint8Array | undefined {
 /** Lets nats.js publish an encoded header block. */
 export const encodedHeaders = (block: Uint8Array | undefined) => block && ({encode: () => block} as unknown as MsgHdrs)
 
-export function securityOf(nc: NatsConnection) {
-  const {encrypted, socket, route} = transportOf(nc) ?? {}
+export function getSecurity(nc: NatsConnection) {
+  const {encrypted, socket, route} = getTransport(nc) ?? {}
   if (!encrypted) return undefined
   const tls = socket as TLSSocket
   const issuer = Object.entries(tls.getPeerCertificate().issuer ?? {}).map(([name, value]) => `${name}=${value}`)
@@ -46,29 +46,29 @@ export function securityOf(nc: NatsConnection) {
   }
 }
 
-export function certificateOf(nc: NatsConnection): ShownCertificate | undefined {
-  const {encrypted, socket, staple} = transportOf(nc) ?? {}
+export function getCertificate(nc: NatsConnection): ShownCertificate | undefined {
+  const {encrypted, socket, staple} = getTransport(nc) ?? {}
   return encrypted ? {peer: (socket as TLSSocket).getPeerCertificate(true), staple} : undefined
 }
 
 /** Ends all subscriptions, except the one for replies to requests. */
 export function removeSubscriptions(nc: NatsConnection): void {
-  const {subscriptions} = handlerOf(nc)
+  const {subscriptions} = getProtocolHandler(nc)
   for (const subscription of [...subscriptions.subs.values()])
     if (subscription !== subscriptions.getMux()) subscription.unsubscribe()
 }
 
 /** The sockets of a connection: with TLS, there is one below the encrypted one. */
-export function socketsOf(nc: NatsConnection): unknown[] {
-  const {socket, stream} = transportOf(nc) ?? {}
+export function listSockets(nc: NatsConnection): unknown[] {
+  const {socket, stream} = getTransport(nc) ?? {}
   return [socket, stream, (socket as {_parent?: unknown} | undefined)?._parent]
 }
 
 /** Address and port of the connected server, or of its proxy: `127.0.0.1:4222`. */
-export function peerAddressOf(nc: NatsConnection): string {
-  const {remoteAddress: host, remotePort: port} = transportOf(nc)?.socket ?? {}
-  return host === undefined || port === undefined ? nc.getServer() : addressOf({host, port})
+export function getPeerAddress(nc: NatsConnection): string {
+  const {remoteAddress: host, remotePort: port} = getTransport(nc)?.socket ?? {}
+  return host === undefined || port === undefined ? nc.getServer() : formatAddress({host, port})
 }
 
 /** Why the connection to the server ended; EOF if the server closed it without an error. */
-export const closeReason = (nc: NatsConnection): string => transportOf(nc)?.closeError?.message ?? 'EOF'
+export const closeReason = (nc: NatsConnection): string => getTransport(nc)?.closeError?.message ?? 'EOF'

@@ -1,5 +1,5 @@
 import type {NatsConnection, ProtocolHandler} from '@nats-io/nats-core/internal'
-import {handlerOf} from './internals.ts'
+import {getProtocolHandler} from './internals.ts'
 import type {Transport} from './transport.ts'
 
 const INTERVAL_MS = 250
@@ -55,5 +55,5 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
 
 /** Checks the server after an expected message did not arrive. `watchPongs` disconnects if it is stuck. */
 export function checkLiveness(nc: NatsConnection): void {
-  if (handlerOf(nc).connected) nc.flush().catch(() => {})
+  if (getProtocolHandler(nc).connected) nc.flush().catch(() => {})
 }

@@ -17,7 +17,7 @@ export type Server = {
 
 export type SocksProxy = {host: string; port: number; user?: string; password?: string}
 
-export type Stage = 'proxy' | 'resolve' | 'connect' | 'websocket' | 'info' | 'tls' | 'login'
+export type ConnectStage = 'proxy' | 'resolve' | 'connect' | 'websocket' | 'info' | 'tls' | 'login'
 
 export type StageResult = {
   addresses?: string[]
@@ -44,13 +44,13 @@ export type Route = {
   /** Milliseconds for each stage. */
   timeout: number
   /** Called after each successful stage. */
-  passed?(stage: Stage, result: StageResult): void
+  passed?(stage: ConnectStage, result: StageResult): void
 }
 
 export const isWebSocket = ({scheme}: Server): boolean => scheme === 'ws' || scheme === 'wss'
 
 /** `HOST:PORT`, as nats.js names servers. */
-export const addressOf = ({host, port}: {host: string; port: number}): string =>
+export const formatAddress = ({host, port}: {host: string; port: number}): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 export function hostAndPort(address: string): {host: string; port: number} {
@@ -58,7 +58,7 @@ export function hostAndPort(address: string): {host: string; port: number} {
   return {host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80)}
 }
 
-export const requestUrl = (server: Server): string => `${server.scheme}://${addressOf(server)}${server.path}`
+export const requestUrl = (server: Server): string => `${server.scheme}://${formatAddress(server)}${server.path}`
 
 /** The URL for output, without login and query, which may contain a token. */
-export const urlOf = (server: Server): string => requestUrl(server).replace(/[?#].*$/s, '?***')
+export const formatUrl = (server: Server): string => requestUrl(server).replace(/[?#].*$/s, '?***')

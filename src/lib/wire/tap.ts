@@ -1,6 +1,6 @@
 import type {NatsConnection, ProtocolHandler, Subscription} from '@nats-io/nats-core/internal'
 import {checkedInfo, notTheProtocol} from './fault.ts'
-import {handlerOf, transportOf} from './internals.ts'
+import {getProtocolHandler, getTransport} from './internals.ts'
 import type {Listener} from './receiver.ts'
 import {Scanner} from './scanner.ts'
 
@@ -18,14 +18,14 @@ export function tapSubscription(
     if (error) listener.error(error)
   }
   const subscription = nc.subscribe(subject, {...options, callback})
-  taps.get(handlerOf(nc))!.add(subscription, listener)
+  taps.get(getProtocolHandler(nc))!.add(subscription, listener)
   return subscription
 }
 
 /** Stops reading from the server until `resumeReading`. */
-export const pauseReading = (nc: NatsConnection): void => void transportOf(nc)?.stream?.pause()
+export const pauseReading = (nc: NatsConnection): void => void getTransport(nc)?.stream?.pause()
 
-export const resumeReading = (nc: NatsConnection): void => void transportOf(nc)?.stream?.resume()
+export const resumeReading = (nc: NatsConnection): void => void getTransport(nc)?.stream?.resume()
 
 const taps = new WeakMap<ProtocolHandler, Tap>()
 

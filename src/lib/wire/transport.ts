@@ -4,7 +4,7 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {checkInfo, ServerFault} from './fault.ts'
-import {addressOf, isWebSocket, type Route, requestUrl, type SocksProxy, type Stage} from './server.ts'
+import {formatAddress, isWebSocket, type Route, requestUrl, type SocksProxy, type ConnectStage} from './server.ts'
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
 const READ_BYTES = 256 * 1024
@@ -38,7 +38,7 @@ export type TransportOwner = {
 export class Transport implements NatsTransport {
   readonly lang = 'nats.js'
   readonly version = version
-  stage: Stage = 'resolve'
+  stage: ConnectStage = 'resolve'
   isClosed = false
   closeError?: Error
   route!: Route
@@ -150,7 +150,7 @@ export class Transport implements NatsTransport {
       else this.noteAddresses(socket)
     }
     await this.use(socket, 'connect')
-    if (this.stage === 'connect') passed?.('connect', {address: addressOf({host: socket.remoteAddress!, port})})
+    if (this.stage === 'connect') passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})
   }
 
   /** Makes the socket read into one buffer. Allocating one for each read takes longer than the read itself. */
@@ -188,7 +188,7 @@ export class Transport implements NatsTransport {
       existing_socket: this.socket,
       timeout,
     })
-    passed?.('proxy', {address: addressOf(proxy)})
+    passed?.('proxy', {address: formatAddress(proxy)})
   }
 
   private async encrypt(): Promise<void> {

@@ -5,7 +5,7 @@ import {credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import type {Claims} from '../../../src/lib/auth/claims.ts'
 import {readJwt, signJwt} from '../../../src/lib/auth/jwt.ts'
-import {keyIn, newKey, seedOf} from '../../../src/lib/auth/nkeys.ts'
+import {extractKey, newKey, getSeed} from '../../../src/lib/auth/nkeys.ts'
 import {place, saying, signOld} from '../../support/auth-store.ts'
 import {connectTo, until} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -22,8 +22,8 @@ function toolFor({file}: ReturnType<typeof place>) {
   return {
     write,
     read,
-    save: (key: KeyPair) => write(keyPath(key.getPublicKey()), seedOf(key)),
-    key: (id: string) => keyIn(readFileSync(file(keyPath(id)), 'utf8'), id),
+    save: (key: KeyPair) => write(keyPath(key.getPublicKey()), getSeed(key)),
+    key: (id: string) => extractKey(readFileSync(file(keyPath(id)), 'utf8'), id),
     /** Changes fields of a JWT, and signs it again. */
     change: (path: string, changes: object, signer: KeyPair, claims: Claims = read(path)) =>
       write(path, signJwt({...claims, nats: {...claims.nats, ...changes}}, signer)),

@@ -4,17 +4,17 @@ import {credsAuthenticator} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {cacheFolder} from '../../../src/lib/local-server/find.ts'
 import {place} from '../../support/auth-store.ts'
-import {type AuthWorld, authWorld} from '../../support/auth-world.ts'
+import {type AuthFixture, createAuthFixture} from '../../support/auth-world.ts'
 import {nats} from '../../support/cli.ts'
 import {connectTo, until} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {freePorts, startServer} from '../../support/server.ts'
 
 /** A server of the newest version. A test changes only accounts and settings that later tests do not need. */
-let shared: AuthWorld
+let shared: AuthFixture
 
 beforeAll(async () => {
-  shared = await authWorld({jetstream: true})
+  shared = await createAuthFixture({jetstream: true})
 })
 
 const ALLOWED = 0
@@ -27,7 +27,7 @@ function anotherTime(): string {
 }
 
 test.each(['2.9', 'newest'] as const)('nats-server %s accepts only permitted users', async (version) => {
-  const {server, run, codes} = version === 'newest' ? shared : await authWorld({version})
+  const {server, run, codes} = version === 'newest' ? shared : await createAuthFixture({version})
   const login = (name: string) => `rtt --server ${server.url} --creds ${name}.creds`
   expect(await codes(login('alice')), 'the account was not pushed').toEqual([REFUSED])
 

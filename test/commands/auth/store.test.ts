@@ -74,10 +74,10 @@ describe('the store', () => {
     // Add unknown fields, as a newer tool does, and sign them with the key in the store.
     const {key} = await json('auth operator info O --secrets')
     const {signJwt} = await import('../../../src/lib/auth/jwt.ts')
-    const {keyIn} = await import('../../../src/lib/auth/nkeys.ts')
+    const {extractKey} = await import('../../../src/lib/auth/nkeys.ts')
     const claims = JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString())
     const more = {...claims.nats.limits, streams: 9223372036854775807n, novel: {deep: [1]}}
-    const theirs = signJwt({...claims, nats: {...claims.nats, limits: more, newer: true}}, keyIn(key.key, 'x'))
+    const theirs = signJwt({...claims, nats: {...claims.nats, limits: more, newer: true}}, extractKey(key.key, 'x'))
     writeFileSync(path, `${theirs}\r\n\r\n`)
 
     await run('auth account edit A --connections 7')
@@ -118,7 +118,7 @@ describe('the store', () => {
   test('of another tool can be edited, with signing keys and unknown rules', async () => {
     const {file, run, json} = place()
     const {signJwt} = await import('../../../src/lib/auth/jwt.ts')
-    const {newKey, seedOf} = await import('../../../src/lib/auth/nkeys.ts')
+    const {newKey, getSeed} = await import('../../../src/lib/auth/nkeys.ts')
     const [operator, signer, account, second, user] = (
       ['operator', 'operator', 'account', 'account', 'user'] as const
     ).map(newKey)
@@ -147,7 +147,7 @@ describe('the store', () => {
     )
     // Save only the signing keys, as if the identity keys were kept offline.
     for (const key of [signer, second])
-      write(`keys/keys/${id(key)[0]}/${id(key).slice(1, 3)}/${id(key)}.nk`, seedOf(key!))
+      write(`keys/keys/${id(key)[0]}/${id(key).slice(1, 3)}/${id(key)}.nk`, getSeed(key!))
 
     await run('auth account edit A --connections 3', 'auth user edit u A --pub-deny b', 'auth user add v A --defaults')
     const [a, u, v] = [

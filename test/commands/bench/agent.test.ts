@@ -3,7 +3,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {checkStream} from '../../../src/lib/bench/agent/limits.ts'
-import {planOf} from '../../../src/lib/bench/plan-of.ts'
+import {createPlan} from '../../../src/lib/bench/plan-of.ts'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
 import {decodeHistogram} from '../../../src/lib/bench/tally.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
@@ -219,13 +219,13 @@ describe('the service', () => {
     const {createStream} = await connectTo(url)
     await createStream('SUBJECTS', {subjects: ['bench.read', 'other.read']})
     const settings = resolveSettings({server: url}, {})
-    const plan = planOf('js ordered', {stream: 'SUBJECTS'})
+    const plan = createPlan('js ordered', {stream: 'SUBJECTS'})
     await checkStream(plan, {subjects: ['*.read']}, settings)
     await checkStream(plan, {}, settings)
     const why = 'its --subjects bench.> do not include other.read'
     await expect(checkStream(plan, {subjects: ['bench.>']}, settings)).rejects.toThrow(why)
     await createStream('COPY', {subjects: undefined, mirror: {name: 'SUBJECTS'}})
-    const copy = planOf('js ordered', {stream: 'COPY'})
+    const copy = createPlan('js ordered', {stream: 'COPY'})
     await expect(checkStream(copy, {subjects: ['*.read']}, settings)).rejects.toThrow('do not include >')
   })
 
@@ -238,7 +238,7 @@ describe('the service', () => {
       const {headers} = await nc.request(subject, body)
       return `${headers?.get('Nats-Service-Error-Code')} ${headers?.get('Nats-Service-Error')}`
     }
-    const job = {kind: 'pub', words: ['--msgs=1', '--', 'g'], plan: planOf('pub', {subject: 'g', msgs: 1})}
+    const job = {kind: 'pub', words: ['--msgs=1', '--', 'g'], plan: createPlan('pub', {subject: 'g', msgs: 1})}
     const valid = {protocol: 2, version: '9.0.0', job: 'J1', coordinator: 'C', host: 'h', ...job, clients: [0]}
     const changed = (change: object) => offer(JSON.stringify({...valid, ...change}))
     expect(await offer('')).toBe('400 the offer is invalid')

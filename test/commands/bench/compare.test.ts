@@ -2,15 +2,15 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
-import {resultOf, runOf, tail} from '../../support/bench-results.ts'
+import {createResult, createRun, tail} from '../../support/bench-results.ts'
 import {nats} from '../../support/cli.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {testRefusals} from '../../support/refusals.ts'
 
 const requests = (rates: number[], median = 1) =>
-  resultOf(
+  createResult(
     'service request',
-    rates.map((messages) => runOf([{role: 'requester', messages, latency: tail(2000, median)}])),
+    rates.map((messages) => createRun([{role: 'requester', messages, latency: tail(2000, median)}])),
   )
 
 /** Creates a folder with these files. Values other than text are written as JSON. */

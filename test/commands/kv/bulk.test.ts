@@ -2,7 +2,7 @@ import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {type Nats, nats as program} from '../../support/cli.ts'
 import {type Client, connectTo, until} from '../../support/client.ts'
-import {startCutter} from '../../support/cutter.ts'
+import {startDisconnectingProxy} from '../../support/cutter.ts'
 import {startLeafNode, startServer, type TestServer} from '../../support/server.ts'
 
 // Commands that read or write many keys: while connections are lost, while other clients write, and with mirrors, other
@@ -39,7 +39,7 @@ test.each([
   ['kv export CUT', 5_000_000, 2],
   ['kv export CUT --history', 5_000_000, 2],
 ])('%s prints all keys although the connection is lost', async (line, bytes, times) => {
-  const cutter = await startCutter(server, {bytes, times})
+  const cutter = await startDisconnectingProxy(server, {bytes, times})
   const {stdout, stderr, code} = await nats(line, {env: {NATS_URL: cutter.url}, timeout: 100_000})
   expect({code, cuts: cutter.cuts()}).toEqual({code: 0, cuts: times})
   expect(stderr).toContain('Reading goes on after sequence')
@@ -48,7 +48,7 @@ test.each([
 })
 
 test('kv diff compares all keys although the connection is lost', async () => {
-  const cutter = await startCutter(server, {bytes: 5_000_000, times: 2})
+  const cutter = await startDisconnectingProxy(server, {bytes: 5_000_000, times: 2})
   const {stdout, stderr, code} = await nats('kv diff CUT CUT2', {env: {NATS_URL: cutter.url}, timeout: 100_000})
   expect({stdout, code, cuts: cutter.cuts()}).toEqual({stdout: '', code: 0, cuts: 2})
   expect(stderr).toContain('1,500 keys the same')
@@ -57,7 +57,7 @@ test('kv diff compares all keys although the connection is lost', async () => {
 test('kv import stores each key once although the connection is lost', async () => {
   await createBucket('INTO', {max_msgs_per_subject: 5})
   const input = keysOf(10_000).map((key) => `{"key":"${key}","value":"${key}"}\n`)
-  const cutter = await startCutter(server, {bytes: 150_000, times: 3})
+  const cutter = await startDisconnectingProxy(server, {bytes: 150_000, times: 3})
   const {stderr, code} = await nats('kv import INTO', {
     env: {NATS_URL: cutter.url},
     timeout: 100_000,

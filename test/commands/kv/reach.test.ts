@@ -2,7 +2,7 @@ import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {nats as program} from '../../support/cli.ts'
 import {type Client, connectTo, until} from '../../support/client.ts'
-import {startCutter} from '../../support/cutter.ts'
+import {startDisconnectingProxy} from '../../support/cutter.ts'
 import {startServer, type TestServer} from '../../support/server.ts'
 
 const lines = (text: string) =>
@@ -27,7 +27,7 @@ test('kv history prints all entries although the connection is lost twice', asyn
   const kv = await kvm.create('LINK', {history: 1})
   const value = 'x'.repeat(32_768)
   await client.store(Array.from({length: 400}, (_, i) => ({subject: `$KV.LINK.k${i}`, body: `${i}${value}`})))
-  const cutter = await startCutter(server, {bytes: 5_000_000, times: 2})
+  const cutter = await startDisconnectingProxy(server, {bytes: 5_000_000, times: 2})
   const {stdout, stderr, code} = await nats('kv history LINK > --json', {
     env: {NATS_URL: cutter.url},
     timeout: 100_000,

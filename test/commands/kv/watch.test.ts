@@ -3,7 +3,7 @@ import {headers} from '@nats-io/transport-node'
 import {beforeAll, expect, test} from 'vitest'
 import {nats as program} from '../../support/cli.ts'
 import {type Client, connectTo, until} from '../../support/client.ts'
-import {startCutter} from '../../support/cutter.ts'
+import {startDisconnectingProxy} from '../../support/cutter.ts'
 import {testRefusals} from '../../support/refusals.ts'
 import {startServer, type TestServer} from '../../support/server.ts'
 
@@ -204,7 +204,7 @@ test('kv watch shows the newest values when the connection is lost while it read
   await client.createStream('KV_MOVE', {subjects: ['$KV.MOVE.>'], max_msgs_per_subject: 1})
   const body = 'x'.repeat(10_000)
   await client.store(Array.from({length: 1000}, (_, i) => ({subject: `$KV.MOVE.k${i}`, body})))
-  const cutter = await startCutter(server, {bytes: 3_000_000, times: 2})
+  const cutter = await startDisconnectingProxy(server, {bytes: 3_000_000, times: 2})
   const watching = nats.start('kv watch MOVE --json', {env: {NATS_URL: cutter.url}, timeout: 100_000})
   await watching.waitFor('stdout', /"k100"/)
   await client.store(Array.from({length: 500}, (_, i) => ({subject: `$KV.MOVE.k${2 * i}`, body: `new ${i}`})))
@@ -223,7 +223,7 @@ test('kv watch has one consumer after 15 reconnections, and none at the end', as
   const kv = await kvm.create('OFTEN')
   await kv.put('a', '1')
   // The command reconnects to another URL at once, but waits before it reconnects to the same one.
-  const cutters = await Promise.all(Array.from({length: 5}, () => startCutter(server, {bytes: 3_000, times: 15})))
+  const cutters = await Promise.all(Array.from({length: 5}, () => startDisconnectingProxy(server, {bytes: 3_000, times: 15})))
   const url = cutters.map((cutter) => cutter.url).join(',')
   const watching = nats.start('kv watch OFTEN --json', {env: {NATS_URL: url}, timeout: 110_000})
   let i = 0

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {nats as program} from '../../support/cli.ts'
 import {until} from '../../support/client.ts'
-import {startCutter} from '../../support/cutter.ts'
+import {startDisconnectingProxy} from '../../support/cutter.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {objectsOn, sha256} from '../../support/objects.ts'
 import {testRefusals} from '../../support/refusals.ts'
@@ -199,7 +199,7 @@ test('get never mixes the old and the new content of an object that is replaced'
 test('get continues when the connection is lost', async () => {
   const data = randomBytes(24 * MB)
   await put('cut', data)
-  const {url, cuts} = await startCutter(server, {bytes: 9 * MB})
+  const {url, cuts} = await startDisconnectingProxy(server, {bytes: 9 * MB})
   const {cwd, ls, read} = folder()
   expect(await get(['OB', 'cut'], cwd, url)).toMatchObject({code: 0})
   expect(cuts()).toBe(1)
@@ -228,7 +228,7 @@ const data = randomBytes(24 * MB)
 /** Starts a get, interrupts it when it has lost its connection, and returns its stderr. */
 const interruptGet = async (bucket: string, cwd: string, flags: string[] = ['--continue']) => {
   // The connection is closed after 9 of 24 MiB, so that the object is incomplete when the get is interrupted.
-  const own = await startCutter(server, {bytes: 9 * MB, times: Infinity})
+  const own = await startDisconnectingProxy(server, {bytes: 9 * MB, times: Infinity})
   const running = program.start(['object', 'get', bucket, name, ...flags], {cwd, env: {NATS_URL: own.url}})
   await until(() => own.cuts() > 0)
   running.kill('SIGINT')

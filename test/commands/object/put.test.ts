@@ -4,9 +4,9 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {nats as program} from '../../support/cli.ts'
 import {until} from '../../support/client.ts'
-import {startCutter} from '../../support/cutter.ts'
-import {startDam} from '../../support/dam.ts'
-import {startDropper} from '../../support/dropper.ts'
+import {startDisconnectingProxy} from '../../support/cutter.ts'
+import {startHoldingProxy} from '../../support/dam.ts'
+import {startDroppingProxy} from '../../support/dropper.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {objectsOn, sha256} from '../../support/objects.ts'
 import {testRefusals} from '../../support/refusals.ts'
@@ -140,7 +140,7 @@ test('an upload to a full bucket leaves no chunks', async () => {
 
 test('an upload interrupted with chunks in flight leaves none', async () => {
   await objects.create('INT')
-  const dam = await startDam(server, 2 * MB)
+  const dam = await startHoldingProxy(server, 2 * MB)
   file('big', randomBytes(16 * MB))
   const put = program.start('object put INT big', via(dam.url))
   await dam.filledBy(put)
@@ -161,7 +161,7 @@ test('an upload interrupted while it waits for stdin leaves no chunks', async ()
 
 test('an upload of a file that changes fails, and leaves no chunks', async () => {
   await objects.create('CH')
-  const dam = await startDam(server, 2 * MB)
+  const dam = await startHoldingProxy(server, 2 * MB)
   file('changing', randomBytes(16 * MB))
   const put = program.start('object put CH changing', via(dam.url))
   await dam.filledBy(put)
@@ -197,7 +197,7 @@ test.each([
   async (_, flags) => {
     const bucket = flags ? 'CUT2' : 'CUT1'
     await objects.create(bucket)
-    const {url, cuts} = await startCutter(server, {up: true, bytes: 5 * MB + 1000})
+    const {url, cuts} = await startDisconnectingProxy(server, {up: true, bytes: 5 * MB + 1000})
     const data = randomBytes(10 * MB)
     file('cut', data)
     const {stdout, stderr, code} = await program(`object put ${bucket} cut ${flags} --json`, via(url))
@@ -214,11 +214,11 @@ test.each([
 
 test('put from a pipe fails if the connection is lost and chunks are too large for IDs', async () => {
   await objects.create('CUT3')
-  const {url} = await startCutter(server, {up: true, bytes: 5 * MB + 1000})
+  const {url} = await startDisconnectingProxy(server, {up: true, bytes: 5 * MB + 1000})
   const put = ['object', 'put', 'CUT3', '--name', 'x']
   const taken = await program(put, {...via(url), stdin: randomBytes(10 * MB)})
   expect(taken.code).toBe(0)
-  const second = await startCutter(server, {up: true, bytes: 5 * MB + 1000})
+  const second = await startDisconnectingProxy(server, {up: true, bytes: 5 * MB + 1000})
   const failed = await program([...put, '-f', '--chunk-size', '1MiB'], {
     ...via(second.url),
     stdin: randomBytes(10 * MB),
@@ -233,7 +233,7 @@ test('a lost chunk is never stored behind later ones: put starts over with a fil
   await objects.create('LOST')
   const data = randomBytes(6 * MB)
   file('lost', data)
-  const first = await startDropper(server, /^HPUB \$O\.LOST\.C\./, 7)
+  const first = await startDroppingProxy(server, /^HPUB \$O\.LOST\.C\./, 7)
   const {stdout, stderr, code} = await program('object put LOST lost --timeout 2s --json', via(first.url))
   expect(stderr).toContain('Starting over with lost: ')
   expect(code).toBe(0)
@@ -241,7 +241,7 @@ test('a lost chunk is never stored behind later ones: put starts over with a fil
   expect(await objects.chunks('LOST')).toEqual({[nuid]: chunks})
   expect(await objects.digest('LOST', 'lost')).toBe(sha256(data))
 
-  const second = await startDropper(server, /^HPUB \$O\.LOST\.C\./, 7)
+  const second = await startDroppingProxy(server, /^HPUB \$O\.LOST\.C\./, 7)
   const piped = await program('object put LOST --name piped --timeout 2s', {...via(second.url), stdin: data})
   expect(piped.stderr).toContain('later messages are stored already')
   expect(piped.code).toBe(6)
@@ -299,7 +299,7 @@ test('put shows progress in a terminal only, unless --no-progress is given', asy
   const {stderr} = await nats('object put OB big -f', {cwd})
   expect(stderr).toBe('')
   expect(readFileSync(join(cwd, 'big')).length).toBe(8 * MB)
-  const dam = await startDam(server, 2 * MB)
+  const dam = await startHoldingProxy(server, 2 * MB)
   const shown = program.inTerminal('object put OB big -f', via(dam.url))
   await dam.filledBy(shown)
   // The progress bar is redrawn after 250 ms at the earliest.

@@ -1,6 +1,6 @@
 import {connect} from 'node:net'
 import {beforeAll, expect, test} from 'vitest'
-import {CHECKS, diagnose, systemOf} from '../../../src/lib/diagnosis/doctor.ts'
+import {CHECKS, diagnose, readWholeSystem} from '../../../src/lib/diagnosis/doctor.ts'
 import type {ServerInfo} from '../../../src/lib/system/answer.ts'
 import {LiveServers} from '../../../src/lib/system/live.ts'
 import type {Servers} from '../../../src/lib/system/servers.ts'
@@ -96,7 +96,7 @@ test('finds rare problems in modified answers', async () => {
         read(answer)
       }),
   }
-  const {findings} = diagnose(await systemOf(servers), ['routes', 'replicas', 'api', 'clocks', 'folders'], {
+  const {findings} = diagnose(await readWholeSystem(servers), ['routes', 'replicas', 'api', 'clocks', 'folders'], {
     usage: 0.9,
     expiry: 0,
   })

@@ -2,10 +2,10 @@ import type {Service} from '@nats-io/services'
 import {beforeAll, expect, test} from 'vitest'
 import {connectTo} from '../../support/client.ts'
 import {testRefusals} from '../../support/refusals.ts'
-import {accountsConfig, accountsOf, startServer} from '../../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../../support/server.ts'
 import {echo, offer} from '../../support/services.ts'
 
-const account = accountsOf(await startServer({config: accountsConfig(2)}))
+const account = createAccountPicker(await startServer({config: accountsConfig(2)}))
 const {nats, url} = account()
 const {nc} = await connectTo(url)
 

@@ -6,7 +6,7 @@ import type {Msg} from '@nats-io/nats-core'
 import {beforeAll, describe, expect, test} from 'vitest'
 import type {Nats} from '../../support/cli.ts'
 import {connectTo, numbers, type ToStore, until} from '../../support/client.ts'
-import {startDam} from '../../support/dam.ts'
+import {startHoldingProxy} from '../../support/dam.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startServer, type TestServer} from '../../support/server.ts'
 import {SERVERS, type ServerVersion} from '../../support/servers.ts'
@@ -220,7 +220,7 @@ describe('stream backup and restore', () => {
     const folder = join(temporaryFolder(), 'b')
     const savedStream = () => JSON.parse(readFileSync(join(folder, 'backup.json'), 'utf8')).config.name
     const startHeldBackup = async () => {
-      const dam = await startDam(server, 1000)
+      const dam = await startHoldingProxy(server, 1000)
       const small = ['--chunk-size', '1k', '--window-size', '1k']
       const running = nats.start(['-s', dam.url, 'stream', 'backup', 'S', folder, ...small])
       await dam.filledBy(running)

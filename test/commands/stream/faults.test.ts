@@ -3,7 +3,7 @@ import {existsSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {type Client, connectTo, numbers, until} from '../../support/client.ts'
-import {startDam} from '../../support/dam.ts'
+import {startHoldingProxy} from '../../support/dam.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startCluster, type TestServer} from '../../support/server.ts'
 
@@ -117,7 +117,7 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     const messages = Array.from({length: 2000}, () => ({subject: 'frozen.a', body: randomBytes(KILOBYTE)}))
     await client.store(messages)
     const [stuck] = servers
-    const dam = await startDam(stuck!, 10 * KILOBYTE)
+    const dam = await startHoldingProxy(stuck!, 10 * KILOBYTE)
     const folder = join(temporaryFolder(), 'backup')
     const small = ['--chunk-size', '10k', '--window-size', '10k']
     const running = servers.nats.start(['-s', dam.url, ...args('backup', 'FROZEN', folder, ...small)], {

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import type {Running} from '../../support/cli.ts'
 import {type Client, connectTo, until} from '../../support/client.ts'
-import {type Dam, startDam} from '../../support/dam.ts'
+import {type HoldingProxy, startHoldingProxy} from '../../support/dam.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {startCluster, startServer, type TestServer} from '../../support/server.ts'
 
@@ -54,8 +54,8 @@ describe.each(['2.9', 'newest'] as const)('a failed restore leaves no stream on 
   async function startBlockedRestore(
     timeout = '5s',
     command = ['stream', 'restore', big],
-  ): Promise<{running: Running; dam: Dam}> {
-    const dam = await startDam(server, PART)
+  ): Promise<{running: Running; dam: HoldingProxy}> {
+    const dam = await startHoldingProxy(server, PART)
     const running = server.nats.start(['-s', dam.url, '--timeout', timeout, ...command], {timeout: 100_000})
     await dam.filledBy(running)
     if (version === 'newest') await until(async () => (await streamNames(client)).includes('S'))
@@ -146,7 +146,7 @@ describe.each(['2.9', 'newest'] as const)('a failed restore leaves no stream on 
   })
 
   test('but keeps a stream that another user created with the same name', async () => {
-    const dam = await startDam(server, 1)
+    const dam = await startHoldingProxy(server, 1)
     const running = server.nats.start(['-s', dam.url, 'stream', 'restore', join(folder, 'SMALL')])
     await dam.filledBy(running)
     await client.createStream('SMALL', {subjects: ['other']})
@@ -168,7 +168,7 @@ describe.each(['2.9', 'newest'] as const)('a failed restore leaves no stream on 
   test('if it is interrupted in a cluster', async () => {
     const servers = await startCluster(3, {version})
     const client = await connectTo(servers.url)
-    const dam = await startDam(servers[0]!, PART)
+    const dam = await startHoldingProxy(servers[0]!, PART)
     const running = servers.nats.start(['-s', dam.url, 'stream', 'restore', big, '--replicas', '3'])
     await dam.filledBy(running)
     running.kill('SIGTERM')
@@ -197,7 +197,7 @@ describe('a failed restore reports a stream that it cannot delete', () => {
 
   test('because the stream has new messages', async () => {
     const {api, nc} = await connectTo(server.url)
-    const dam = await startDam(server, PART)
+    const dam = await startHoldingProxy(server, PART)
     const restore = ['-s', dam.url, '--timeout', '60s', 'stream', 'restore', big]
     const running = server.nats.start(restore, {timeout: 100_000})
     await dam.filledBy(running)
@@ -219,7 +219,7 @@ describe('a failed restore reports a stream that it cannot delete', () => {
   })
 
   test('because no server is reachable', async () => {
-    const dam = await startDam(server, PART)
+    const dam = await startHoldingProxy(server, PART)
     const running = server.nats.start(['-s', dam.url, '--timeout', '2s', 'stream', 'restore', big], {
       timeout: 100_000,
     })

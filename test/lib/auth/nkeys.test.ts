@@ -4,11 +4,11 @@ import nacl from '../../../scripts/slim/nacl.cjs'
 import {
   KEY_KINDS,
   type KeyKind,
-  keyFrom,
+  createKeyFromBytes,
   keyFromEntropy,
-  keyIn,
+  extractKey,
   kindOfKey,
-  seedOf,
+  getSeed,
   vanityKey,
 } from '../../../src/lib/auth/nkeys.ts'
 
@@ -16,16 +16,16 @@ const signal = new AbortController().signal
 
 describe('an nkey', () => {
   test.each(Object.keys(KEY_KINDS) as KeyKind[])('of the kind %s is compatible with the nkeys library', (kind) => {
-    const [ours, random] = [keyFrom(kind, Buffer.alloc(32, 7)), createPair(KEY_KINDS[kind])]
-    expect(fromSeed(Buffer.from(seedOf(ours))).getPublicKey()).toBe(ours.getPublicKey())
+    const [ours, random] = [createKeyFromBytes(kind, Buffer.alloc(32, 7)), createPair(KEY_KINDS[kind])]
+    expect(fromSeed(Buffer.from(getSeed(ours))).getPublicKey()).toBe(ours.getPublicKey())
     expect(ours.getPublicKey()[0]).toBe(random.getPublicKey()[0])
-    expect(seedOf(ours).slice(0, 2)).toBe(seedOf(random).slice(0, 2))
+    expect(getSeed(ours).slice(0, 2)).toBe(getSeed(random).slice(0, 2))
     expect(kindOfKey(ours.getPublicKey())).toBe(kind === 'x25519' ? 'curve' : kind)
   })
 
   test('is created from the first 32 bytes of a file', () => {
     const bytes = Buffer.alloc(40, 9)
-    expect(seedOf(keyFromEntropy('user', bytes))).toBe(seedOf(keyFrom('user', bytes.subarray(0, 32))))
+    expect(getSeed(keyFromEntropy('user', bytes))).toBe(getSeed(createKeyFromBytes('user', bytes.subarray(0, 32))))
     expect(() => keyFromEntropy('user', bytes.subarray(9))).toThrow('--entropy: the file has 31 bytes')
   })
 
@@ -37,11 +37,11 @@ describe('an nkey', () => {
   })
 
   test('is found in a text, and is not in the error if it is damaged', () => {
-    const seed = seedOf(keyFrom('user', Buffer.alloc(32, 1)))
-    expect(seedOf(keyIn(`x\r\n  ${seed}\r\n`, 'f'))).toBe(seed)
+    const seed = getSeed(createKeyFromBytes('user', Buffer.alloc(32, 1)))
+    expect(getSeed(extractKey(`x\r\n  ${seed}\r\n`, 'f'))).toBe(seed)
     const broken = seed.slice(0, -1) + (seed.endsWith('A') ? 'B' : 'A')
-    expect(() => keyIn(broken, 'f')).toThrow('f has a damaged nkey: a letter is wrong')
-    expect(() => keyIn('nothing', 'f')).toThrow('f has no nkey')
+    expect(() => extractKey(broken, 'f')).toThrow('f has a damaged nkey: a letter is wrong')
+    expect(() => extractKey('nothing', 'f')).toThrow('f has no nkey')
   })
 })
 
@@ -50,7 +50,7 @@ test('signs and verifies in node:crypto as in the library', () => {
   const {publicKey, secretKey} = nacl.sign.keyPair.fromSeed(seed)
   const signature = nacl.sign.detached(data, secretKey)
   // Equal signatures show equal public keys, too, because a signature depends on both keys.
-  expect(signature).toEqual(keyFrom('user', seed).sign(data))
+  expect(signature).toEqual(createKeyFromBytes('user', seed).sign(data))
   expect(nacl.sign.detached.verify(data, signature, publicKey)).toBe(true)
   expect(nacl.sign.detached.verify(Buffer.from('another'), signature, publicKey)).toBe(false)
 })

@@ -1,27 +1,27 @@
 import {describe, expect, test} from 'vitest'
 import {estimate} from '../../../src/lib/bench/agent/agent-crew.ts'
 import {parseAgents} from '../../../src/lib/bench/agent/agents.ts'
-import {loadOf, refusal} from '../../../src/lib/bench/agent/limits.ts'
+import {estimateLoad, refusal} from '../../../src/lib/bench/agent/limits.ts'
 import {checkFacts, type Offer, readOffer} from '../../../src/lib/bench/agent/offer.ts'
 import type {BenchOptions} from '../../../src/lib/bench/flags.ts'
-import {type BenchmarkPlan, KINDS, type Kind, kinds} from '../../../src/lib/bench/kinds/index.ts'
-import {planOf} from '../../../src/lib/bench/plan-of.ts'
+import {type BenchmarkPlan, KINDS, type BenchKindName, kinds} from '../../../src/lib/bench/kinds/index.ts'
+import {createPlan} from '../../../src/lib/bench/plan-of.ts'
 import type {AgentFacts, Run} from '../../../src/lib/bench/result.ts'
-import {durationOf, orderOf, poolOf, rolesOf, within} from '../../../src/lib/bench/shares.ts'
-import {warningsOf} from '../../../src/lib/bench/totals.ts'
+import {getRunDuration, createRunOrder, countPoolMessages, assignRoles, within} from '../../../src/lib/bench/shares.ts'
+import {listWarnings} from '../../../src/lib/bench/totals.ts'
 import {readWords} from '../../../src/lib/bench/words.ts'
 
 /** The subject as an argument, if the kind has one. */
-const subjectOf = (kind: Kind) => ('subject' in kinds[kind].args ? 's' : undefined)
+const subjectOf = (kind: BenchKindName) => ('subject' in kinds[kind].args ? 's' : undefined)
 
-const plan = (kind: Kind, options: BenchOptions = {}): BenchmarkPlan =>
-  planOf(kind, {subject: subjectOf(kind), ...options})
+const plan = (kind: BenchKindName, options: BenchOptions = {}): BenchmarkPlan =>
+  createPlan(kind, {subject: subjectOf(kind), ...options})
 
 /** An offer of a job with these flags. */
-async function offer(kind: Kind, words: string[] = [], subject = subjectOf(kind)): Promise<Offer> {
+async function offer(kind: BenchKindName, words: string[] = [], subject = subjectOf(kind)): Promise<Offer> {
   const all = [...words, '--', ...(subject ? [subject] : [])]
   const wanted = await readWords(kind, all)
-    .then((options) => planOf(kind, options))
+    .then((options) => createPlan(kind, options))
     // The agent refuses the job before it compares the plans.
     .catch(() => plan(kind))
   const ids = {job: 'J', coordinator: 'C', host: 'h'}
@@ -43,7 +43,7 @@ describe('jobs from coordinators', () => {
     await expect(read(await offer('sub', ['--multisubject'], 'a.>'))).rejects.toThrow('has > before its end')
   })
 
-  test.each<[what: string, kind: Kind, words: string[], subject: string | undefined, why: string]>([
+  test.each<[what: string, kind: BenchKindName, words: string[], subject: string | undefined, why: string]>([
     ['an unknown flag', 'pub', ['--command=rm'], 's', "unknown flag '--command'"],
     ['a member of every object', 'pub', ['--__proto__=x'], 's', "unknown flag '--__proto__'"],
     ['a file to send', 'pub', ['--payload=/etc/passwd'], 's', "unknown flag '--payload'"],
@@ -105,7 +105,7 @@ describe('jobs from coordinators', () => {
 })
 
 describe('limits', () => {
-  const rate = (kind: Kind, options: BenchOptions, clients: number[]) => loadOf(plan(kind, options), clients).rate
+  const rate = (kind: BenchKindName, options: BenchOptions, clients: number[]) => estimateLoad(plan(kind, options), clients).rate
 
   test('the rate is the sum over the sending clients', () => {
     expect(rate('pub', {throughput: 900, clients: 3}, [0, 1])).toBe(600)
@@ -123,7 +123,7 @@ describe('limits', () => {
     expect(refusal(two, [0, 1], limits, [{clients: 1, rate: 60}])).toMatch('120 are requested')
   })
 
-  test.each<[Kind, BenchOptions, string[], string | undefined]>([
+  test.each<[BenchKindName, BenchOptions, string[], string | undefined]>([
     ['pub', {subject: 'a.b'}, ['a.*'], undefined],
     ['pub', {subject: 'a.b'}, ['b', 'a'], 'a.b'],
     ['pub', {subject: 'a.b', multisubject: true}, ['a.b'], 'a.b.*'],
@@ -156,11 +156,11 @@ test('the shortest round trip determines the clock of an agent', () => {
 
 test('with fewer messages than clients, the last clients have an empty share', () => {
   const get = plan('js get sync', {msgs: 10, clients: 3})
-  const {shares} = orderOf(within(get, 2), 0, rolesOf(get))
+  const {shares} = createRunOrder(within(get, 2), 0, assignRoles(get))
   expect(shares).toMatchObject([{count: 1}, {count: 1}, {count: 0}])
 })
 
-test.each<[Kind, object, string | undefined]>([
+test.each<[BenchKindName, object, string | undefined]>([
   ['pub', {}, undefined],
   ['pub', {available: -1}, 'available'],
   ['js get sync', {first: 1, last: 3, messages: 2, direct: true, gaps: true, available: 2}, undefined],
@@ -178,7 +178,7 @@ test('warnings report late agents, and clock differences above the measured late
   const agent = (host: string, more: object) => ({host, uncertainty: 0.1, ...more}) as AgentFacts
   const run = (p50: number) =>
     ({rate: 1, seconds: 1, latency: {p50}, client_load: {utilization: 0, delay_p99: 0}}) as Run
-  const warnings = (...agents: AgentFacts[]) => warningsOf(plan('pubsub'), [run(5000)], agents)
+  const warnings = (...agents: AgentFacts[]) => listWarnings(plan('pubsub'), [run(5000)], agents)
   expect(warnings(agent('a', {}), agent('b', {}))).toEqual([])
   expect(warnings(agent('a', {late: 12}))).toEqual(['Agent a started 12ms late'])
   expect(warnings(agent('a', {uncertainty: 2}), agent('b', {}))).toEqual([
@@ -194,9 +194,9 @@ test('--agents accepts a number or names', () => {
 
 test('the pools of all machines add up to the number of messages', () => {
   const shared = plan('js fetch', {msgs: 10, clients: 4})
-  const members = rolesOf(shared).map((role, client) => ({client, role}))
+  const members = assignRoles(shared).map((role, client) => ({client, role}))
   const part = (clients: number[], number = 0) =>
-    poolOf(
+    countPoolMessages(
       shared,
       number,
       clients.map((client) => members[client]!),
@@ -209,10 +209,10 @@ test('the pools of all machines add up to the number of messages', () => {
 
 test('a warm-up has its own duration, and no number of messages', () => {
   const both = plan('pub', {msgs: 10, duration: 500, warmup: 100})
-  const roles = rolesOf(both)
-  expect([orderOf(both, -1, roles), durationOf(both, -1)]).toMatchObject([
+  const roles = assignRoles(both)
+  expect([createRunOrder(both, -1, roles), getRunDuration(both, -1)]).toMatchObject([
     {number: -1, shares: [{count: Infinity}]},
     100,
   ])
-  expect([orderOf(both, 0, roles), durationOf(both, 0)]).toMatchObject([{number: 0, shares: [{count: 10}]}, 500])
+  expect([createRunOrder(both, 0, roles), getRunDuration(both, 0)]).toMatchObject([{number: 0, shares: [{count: 10}]}, 500])
 })

@@ -1,34 +1,34 @@
 import {describe, expect, test} from 'vitest'
 import {check, explain, parseAssertion} from '../../../src/lib/bench/compare/assertions.ts'
-import {differenceOf, groupResults, warningsOf} from '../../../src/lib/bench/compare/compare.ts'
+import {computeDifference, groupResults, listComparisonWarnings} from '../../../src/lib/bench/compare/compare.ts'
 import {findProblem} from '../../../src/lib/bench/compare/read.ts'
 import {KINDS} from '../../../src/lib/bench/kinds/index.ts'
-import {figureOf, medianRun} from '../../../src/lib/bench/report/figures.ts'
+import {summarizeFigure, medianRun} from '../../../src/lib/bench/report/figures.ts'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
-import {latencyOf, resultOf, runOf, tail} from '../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail} from '../../support/bench-results.ts'
 
 /** A result whose runs have these rates. */
 const rated = (...rates: number[]) =>
-  resultOf(
+  createResult(
     'pub',
-    rates.map((messages) => runOf([{messages}])),
+    rates.map((messages) => createRun([{messages}])),
   )
 const delayed = (...times: number[]) =>
-  resultOf(
+  createResult(
     'latency',
-    times.map((time) => runOf([{latency: latencyOf([time, time])}])),
+    times.map((time) => createRun([{latency: createLatency([time, time])}])),
   )
 
 describe('figures of a result', () => {
   test('are medians of the runs, and sums of faults', () => {
-    const runs = [10, 30, 20, 40].map((messages) => runOf([{messages, errors: 1, latency: tail(10, messages)}]))
-    const result = resultOf('js pub sync', runs)
-    expect(figureOf(result, 'rate')).toEqual({value: 25, runs: [10, 30, 20, 40]})
-    expect(figureOf(result, 'errors')!.value).toBe(4)
+    const runs = [10, 30, 20, 40].map((messages) => createRun([{messages, errors: 1, latency: tail(10, messages)}]))
+    const result = createResult('js pub sync', runs)
+    expect(summarizeFigure(result, 'rate')).toEqual({value: 25, runs: [10, 30, 20, 40]})
+    expect(summarizeFigure(result, 'errors')!.value).toBe(4)
     const {latency} = runs[0]!
-    expect(figureOf(result, 'min')!.value).toBe(latency!.min)
-    expect(figureOf(result, 'max')!.value).toBe(runs[3]!.latency!.max)
-    expect(figureOf(rated(1), 'p99')).toBeUndefined()
+    expect(summarizeFigure(result, 'min')!.value).toBe(latency!.min)
+    expect(summarizeFigure(result, 'max')!.value).toBe(runs[3]!.latency!.max)
+    expect(summarizeFigure(rated(1), 'p99')).toBeUndefined()
     expect(medianRun(result)!.index).toBe(2)
   })
 })
@@ -36,24 +36,24 @@ describe('figures of a result', () => {
 describe('differences', () => {
   test('count if they exceed the variation between runs', () => {
     const verdict = (a: BenchmarkResult, b: BenchmarkResult, name: 'rate' | 'p99' | 'errors' = 'rate') =>
-      differenceOf(a, b, name)?.verdict
+      computeDifference(a, b, name)?.verdict
     expect(verdict(rated(10, 11, 12), rated(13, 14, 15))).toBe('better')
     expect(verdict(rated(10, 11, 12), rated(7, 8, 9))).toBe('worse')
     expect(verdict(rated(10, 11, 12), rated(12, 14, 15))).toBe('same')
     expect(verdict(rated(10, 11), rated(13, 14, 15))).toBe('unknown')
     expect(verdict(delayed(1, 1, 2), delayed(3, 4, 5), 'p99')).toBe('worse')
     expect(verdict(rated(1), delayed(1), 'p99')).toBeUndefined()
-    expect(verdict(rated(1), resultOf('pub', [runOf([{errors: 1}])]), 'errors')).toBe('worse')
+    expect(verdict(rated(1), createResult('pub', [createRun([{errors: 1}])]), 'errors')).toBe('worse')
   })
 
   test('have a ratio unless the first value is 0', () => {
-    expect(differenceOf(rated(100), rated(95), 'rate')).toMatchObject({first: 100, value: 95, ratio: 0.95})
-    expect(differenceOf(rated(100), rated(95), 'lost')).toMatchObject({ratio: undefined, verdict: 'same'})
+    expect(computeDifference(rated(100), rated(95), 'rate')).toMatchObject({first: 100, value: 95, ratio: 0.95})
+    expect(computeDifference(rated(100), rated(95), 'lost')).toMatchObject({ratio: undefined, verdict: 'same'})
   })
 })
 
 describe('groups', () => {
-  const named = (name: string | undefined, kind: 'pub' | 'sub' = 'pub') => ({...resultOf(kind), name})
+  const named = (name: string | undefined, kind: 'pub' | 'sub' = 'pub') => ({...createResult(kind), name})
   const from = (file: string, ...results: BenchmarkResult[]) => results.map((result) => ({file, result}))
   const shape = (files: {file: string; result: BenchmarkResult}[][]) =>
     groupResults(files).map(({title, entries}) => [title, ...entries.map(({label}) => label)])
@@ -84,25 +84,25 @@ describe('groups', () => {
 
 describe('warnings of a comparison', () => {
   const doubts = (a: BenchmarkResult, b: BenchmarkResult) =>
-    warningsOf(groupResults([[{file: 'a', result: a}], [{file: 'b', result: b}]])[0]!, false)
+    listComparisonWarnings(groupResults([[{file: 'a', result: a}], [{file: 'b', result: b}]])[0]!, false)
 
   test('report other plans, servers and machines, but not other names or numbers of runs', () => {
     const stream = {storage: 'file', num_replicas: 1, name: 'A'}
-    const first = resultOf('pub', undefined, {plan: {subject: 'a'}, stream})
-    const same = resultOf('pub', [runOf([{}]), runOf([{}])], {plan: {subject: 'b'}, stream: {...stream, name: 'B'}})
+    const first = createResult('pub', undefined, {plan: {subject: 'a'}, stream})
+    const same = createResult('pub', [createRun([{}]), createRun([{}])], {plan: {subject: 'b'}, stream: {...stream, name: 'B'}})
     expect(doubts(first, same)).toEqual([])
-    const other = resultOf('pub', undefined, {plan: {size: 1024}, stream: {...stream, num_replicas: 3}})
+    const other = createResult('pub', undefined, {plan: {size: 1024}, stream: {...stream, num_replicas: 3}})
     other.server.version = '2.10.0'
     expect(doubts(first, other)).toEqual([
       "b is not comparable with a: msg-size 1.0 KiB instead of 128 B, stream's num_replicas 3 instead of 1",
       'b ran in another environment than a: server version 2.10.0 instead of 2.15.1',
     ])
-    expect(doubts(first, resultOf('sub'))).toEqual(['b is not comparable with a: sub instead of pub'])
+    expect(doubts(first, createResult('sub'))).toEqual(['b is not comparable with a: sub instead of pub'])
   })
 
   test('include those of the results', () => {
-    const result = resultOf('pub', undefined, {warnings: ['busy'], incomplete: true})
-    expect(doubts(result, resultOf('pub'))).toEqual(['a: the benchmark is incomplete', 'a: busy'])
+    const result = createResult('pub', undefined, {warnings: ['busy'], incomplete: true})
+    expect(doubts(result, createResult('pub'))).toEqual(['a: the benchmark is incomplete', 'a: busy'])
   })
 })
 
@@ -167,13 +167,13 @@ describe('validation of results', () => {
   test('accepts the results of all kinds', () => {
     for (const kind of KINDS)
       expect(
-        findProblem(JSON.parse(JSON.stringify(resultOf(kind, [runOf([{latency: tail(10, 1)}])])))),
+        findProblem(JSON.parse(JSON.stringify(createResult(kind, [createRun([{latency: tail(10, 1)}])])))),
         kind,
       ).toBeUndefined()
   })
 
   test('reports the problem and its path', () => {
-    const good = resultOf('pubsub', [runOf([{latency: tail(10, 1)}])])
+    const good = createResult('pubsub', [createRun([{latency: tail(10, 1)}])])
     // biome-ignore lint/suspicious/noExplicitAny: broken results have no type
     const broken = (change: (result: any) => void) => {
       const copy = structuredClone(good)

@@ -4,24 +4,24 @@ import type {Run} from '../../../src/lib/bench/result.ts'
 import {Latencies, mergeLatencies, sharedCounters, Tally} from '../../../src/lib/bench/tally.ts'
 import {
   isIncomplete,
-  runOf,
+  combineRun,
   spread,
   TimelineRecorder,
-  totalsOf,
-  verdictOf,
-  warningsOf,
+  sumReports,
+  findFailure,
+  listWarnings,
 } from '../../../src/lib/bench/totals.ts'
 import {
-  InFlight,
-  indexOf,
+  SendTimes,
+  readIndex,
   isStamp,
-  publisherOf,
-  Received,
+  readPublisher,
+  ReceivedNumbers,
   runNumber,
-  timeOf,
+  readTime,
   writeStamp,
 } from '../../../src/lib/bench/workload/messages.ts'
-import {Pool} from '../../../src/lib/bench/workload/workload.ts'
+import {MessagePool} from '../../../src/lib/bench/workload/workload.ts'
 import {CliError} from '../../../src/lib/errors.ts'
 
 const counters = (clients: number) => new Float64Array(sharedCounters(clients))
@@ -71,18 +71,18 @@ describe('totals', () => {
   }
 
   test('span the time of all clients with messages', () => {
-    const all = totalsOf([report(0, 1000, 2000, 10), report(1, 1500, 3000, 20), report(2, 0, 9000, 0)])
+    const all = sumReports([report(0, 1000, 2000, 10), report(1, 1500, 3000, 20), report(2, 0, 9000, 0)])
     expect(all).toMatchObject({messages: 30, bytes: 300, seconds: 2, rate: 15, byte_rate: 150, reconnects: 3})
   })
 
   test('without duration have no rate', () => {
-    expect(totalsOf([report(0, 1000, 1000, 1)])).toMatchObject({messages: 1, seconds: 0, rate: 0, byte_rate: 0})
-    expect(totalsOf([report(0, 2000, 1000, 0)])).toMatchObject({messages: 0, seconds: 0, rate: 0})
+    expect(sumReports([report(0, 1000, 1000, 1)])).toMatchObject({messages: 1, seconds: 0, rate: 0, byte_rate: 0})
+    expect(sumReports([report(0, 2000, 1000, 0)])).toMatchObject({messages: 0, seconds: 0, rate: 0})
   })
 
   test('number clients from 1', () => {
     const crew = {clients: [report(1, 0, 1000, 5)], load: {utilization: 0, delay_p99: 0}}
-    expect(runOf({kind: 'sub'} as BenchmarkPlan, [crew], []).clients).toMatchObject([
+    expect(combineRun({kind: 'sub'} as BenchmarkPlan, [crew], []).clients).toMatchObject([
       {client: 2, role: 'subscriber', rate: 5},
     ])
   })
@@ -93,7 +93,7 @@ describe('totals', () => {
     tally.failed(2, new Error('b'))
     const other = new Tally(counters(1), 0)
     other.failed(3, new Error('a'))
-    const {error_messages: messages} = totalsOf([tally.report(PUBLISHER, 'x', 0), other.report(PUBLISHER, 'x', 0)])
+    const {error_messages: messages} = sumReports([tally.report(PUBLISHER, 'x', 0), other.report(PUBLISHER, 'x', 0)])
     expect(messages).toEqual([
       {message: 'a', count: 4},
       {message: 'b', count: 2},
@@ -169,7 +169,7 @@ describe('the timeline', () => {
 describe('a pool', () => {
   test('gives out each message once', () => {
     const memory = new SharedArrayBuffer(8)
-    const [one, two] = [new Pool(memory), new Pool(memory)]
+    const [one, two] = [new MessagePool(memory), new MessagePool(memory)]
     one.fill(10)
     expect([one.take(6), two.take(6), one.take(1)]).toEqual([6, 4, 0])
     expect(two.isEmpty).toBe(true)
@@ -182,7 +182,7 @@ describe('a pool', () => {
 
 describe('messages in flight', () => {
   test('are found by their numbers until they are answered', () => {
-    const all = new InFlight(4)
+    const all = new SendTimes(4)
     for (let i = 0; i < 4; i++) all.add(10 + i, 20 + i)
     expect([all.waiting, all.room, all.has(3), all.has(4), all.has(-1)]).toEqual([4, 4, true, false, false])
     expect([all.begunAt(2), all.firstSent(2), all.lastSent(2)]).toEqual([12, 22, 22])
@@ -198,7 +198,7 @@ describe('messages in flight', () => {
   })
 
   /** Sends and answers a message. Returns its number. */
-  const exchange = (all: InFlight, isRepeated = false) => {
+  const exchange = (all: SendTimes, isRepeated = false) => {
     const index = all.next
     all.add(1, 1)
     const number = all.numberOf(index)
@@ -211,13 +211,13 @@ describe('messages in flight', () => {
   }
 
   test('never have the number of an earlier message, which could be answered again', () => {
-    const all = new InFlight(2)
+    const all = new SendTimes(2)
     const numbers = Array.from({length: 20}, () => exchange(all))
     expect(new Set(numbers).size).toBe(20)
   })
 
   test('use numbers again if there is only one answer, except after a repetition or another run', () => {
-    const all = new InFlight(2, true)
+    const all = new SendTimes(2, true)
     expect([exchange(all), exchange(all), exchange(all, true), exchange(all), exchange(all)]).toEqual([0, 1, 0, 1, 2])
     all.add(1, 1)
     all.reset()
@@ -232,7 +232,7 @@ describe('stamps', () => {
     const run = runNumber('id', 3)
     writeStamp(bytes, 5, {run, publisher: 7, index: 2 ** 40 + 1, time: 123456.789})
     expect(isStamp(bytes, 5, 33, run)).toBe(true)
-    expect([publisherOf(bytes, 5), indexOf(bytes, 5), timeOf(bytes, 5)]).toEqual([7, 2 ** 40 + 1, 123456.789])
+    expect([readPublisher(bytes, 5), readIndex(bytes, 5), readTime(bytes, 5)]).toEqual([7, 2 ** 40 + 1, 123456.789])
     expect(isStamp(bytes, 5, 32, run)).toBe(false)
     expect(isStamp(bytes, 5, 33, runNumber('id', 4))).toBe(false)
     expect(isStamp(bytes, 5, 33, runNumber('other', 3))).toBe(false)
@@ -240,7 +240,7 @@ describe('stamps', () => {
   })
 
   test('are counted once, in any order', () => {
-    const received = new Received()
+    const received = new ReceivedNumbers()
     expect([received.add(100_000), received.add(0), received.add(7), received.add(8), received.add(7)]).toEqual([
       true,
       true,
@@ -266,8 +266,8 @@ describe('the verdict', () => {
       client_load: {utilization: 0.5, delay_p99: 1},
       ...more,
     }) as Run
-  const verdict = (runs: Run[], ending?: Parameters<typeof verdictOf>[1], own = plan) =>
-    verdictOf({runs, plan: own} as Parameters<typeof verdictOf>[0], ending)
+  const verdict = (runs: Run[], ending?: Parameters<typeof findFailure>[1], own = plan) =>
+    findFailure({runs, plan: own} as Parameters<typeof findFailure>[0], ending)
 
   test('is undefined for a successful run', () => {
     expect(verdict([run({}), run({})])).toBeUndefined()
@@ -310,14 +310,14 @@ describe('the verdict', () => {
   })
 
   test('warnings report a missed rate and busy clients', () => {
-    expect(warningsOf(plan, [run({})])).toEqual([])
-    expect(warningsOf({...plan, rate: 10}, [run({rate: 9.95})])).toEqual([])
-    expect(warningsOf({...plan, rate: 10}, [run({}), run({rate: 9})])).toEqual([
+    expect(listWarnings(plan, [run({})])).toEqual([])
+    expect(listWarnings({...plan, rate: 10}, [run({rate: 9.95})])).toEqual([])
+    expect(listWarnings({...plan, rate: 10}, [run({}), run({rate: 9})])).toEqual([
       'The target rate of 10 messages per second was not reached: 9 (client CPU 50 %)',
     ])
     const busy = {utilization: 1, delay_p99: 1}
-    expect(warningsOf(plan, [run({client_load: busy})])).toHaveLength(1)
-    expect(warningsOf(plan, [run({client_load: busy, seconds: 0.5})])).toEqual([])
+    expect(listWarnings(plan, [run({client_load: busy})])).toHaveLength(1)
+    expect(listWarnings(plan, [run({client_load: busy, seconds: 0.5})])).toEqual([])
   })
 
   test('spread returns the minimum, median and maximum', () => {

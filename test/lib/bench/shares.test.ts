@@ -1,10 +1,10 @@
 import {describe, expect, test} from 'vitest'
 import {clock, Pace, sleep, until, whenAborted} from '../../../src/lib/bench/clock.ts'
-import {type BenchmarkPlan, KINDS, type Kind} from '../../../src/lib/bench/kinds/index.ts'
-import {rolesOf, sharesOf} from '../../../src/lib/bench/shares.ts'
+import {type BenchmarkPlan, KINDS, type BenchKindName} from '../../../src/lib/bench/kinds/index.ts'
+import {assignRoles, assignShares} from '../../../src/lib/bench/shares.ts'
 import {MAX_SUBJECTS, subjectOrder} from '../../../src/lib/bench/subjects.ts'
 
-const planOf = (kind: Kind, more: Partial<BenchmarkPlan> = {}): BenchmarkPlan => ({
+const planOf = (kind: BenchKindName, more: Partial<BenchmarkPlan> = {}): BenchmarkPlan => ({
   kind,
   clients: 1,
   subscribers: 1,
@@ -13,7 +13,7 @@ const planOf = (kind: Kind, more: Partial<BenchmarkPlan> = {}): BenchmarkPlan =>
   size: 1,
   ...more,
 })
-const shares = (plan: BenchmarkPlan) => sharesOf(plan, rolesOf(plan))
+const shares = (plan: BenchmarkPlan) => assignShares(plan, assignRoles(plan))
 
 describe('shares', () => {
   test.each<[messages: number, clients: number, counts: number[]]>([
@@ -57,7 +57,7 @@ test('a subscriber expects all messages', () => {
 
 test('a subscriber of pubsub expects no certain number of messages', () => {
   const plan = planOf('pubsub', {messages: 3, clients: 2, subscribers: 2})
-  expect(rolesOf(plan)).toEqual(['publisher', 'publisher', 'subscriber', 'subscriber'])
+  expect(assignRoles(plan)).toEqual(['publisher', 'publisher', 'subscriber', 'subscriber'])
   expect(shares(plan).map(({count}) => count)).toEqual([2, 1, Infinity, Infinity])
 })
 

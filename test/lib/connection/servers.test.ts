@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {maskedUrlOf, parseServers} from '../../../src/lib/connection/servers.ts'
-import {addressOf, urlOf} from '../../../src/lib/wire/server.ts'
+import {formatMaskedUrl, parseServers} from '../../../src/lib/connection/servers.ts'
+import {formatAddress, formatUrl} from '../../../src/lib/wire/server.ts'
 
 const one = (text: string) => parseServers(text, '--server')[0]!
 const problem = (text: string, where = '--server') => {
@@ -29,11 +29,11 @@ describe('the URL of a server', () => {
     ['nats://[::1]', 'nats://[::1]:4222'],
     ['::1', 'nats://[::1]:4222'],
   ])('%s is %s', (text, url) => {
-    expect(urlOf(one(text))).toBe(url)
+    expect(formatUrl(one(text))).toBe(url)
   })
 
   test('is converted to the host and port that nats.js uses', () => {
-    expect(addressOf(one('wss://[fe80::1]/x'))).toBe('[fe80::1]:443')
+    expect(formatAddress(one('wss://[fe80::1]/x'))).toBe('[fe80::1]:443')
   })
 
   test.each([
@@ -49,15 +49,15 @@ describe('the URL of a server', () => {
   })
 
   test('masks passwords and tokens', () => {
-    expect(maskedUrlOf(one('nats://user:pass@h:1'))).toBe('nats://user:***@h:1')
-    expect(maskedUrlOf(one('ws://token@h:1/p'))).toBe('ws://***@h:1/p')
-    expect(maskedUrlOf(one('h:1'))).toBe('nats://h:1')
+    expect(formatMaskedUrl(one('nats://user:pass@h:1'))).toBe('nats://user:***@h:1')
+    expect(formatMaskedUrl(one('ws://token@h:1/p'))).toBe('ws://***@h:1/p')
+    expect(formatMaskedUrl(one('h:1'))).toBe('nats://h:1')
   })
 })
 
 describe('a list of servers', () => {
   test('is separated by commas, with spaces and empty parts', () => {
-    expect(parseServers('nats://a:1, b ,,tls://c,', '').map(urlOf)).toEqual([
+    expect(parseServers('nats://a:1, b ,,tls://c,', '').map(formatUrl)).toEqual([
       'nats://a:1',
       'nats://b:4222',
       'tls://c:4222',

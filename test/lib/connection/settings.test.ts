@@ -1,11 +1,11 @@
 import {describe, expect, test} from 'vitest'
-import {resolveSettings, type Settings, sourceOf, textSettings} from '../../../src/lib/connection/settings.ts'
-import {urlOf} from '../../../src/lib/wire/server.ts'
+import {resolveSettings, type Settings, describeSource, textSettings} from '../../../src/lib/connection/settings.ts'
+import {formatUrl} from '../../../src/lib/wire/server.ts'
 
 const context = (values: object) => ({name: 'dev', context: values as Record<string, unknown>})
 const shown = (settings: Settings, flag: keyof typeof textSettings) => {
   const {value, source} = settings[flag] ?? {value: undefined, source: undefined}
-  return {value: Array.isArray(value) ? value.map(urlOf).join() : value, source}
+  return {value: Array.isArray(value) ? value.map(formatUrl).join() : value, source}
 }
 
 /** Values of each setting for its flag, variable and context: the text, and the result. */
@@ -69,7 +69,7 @@ describe.each(Object.entries(places))('%s', (name, [byFlag, byEnvironment, byCon
   testIf(key)('is taken from the context before the default', () => {
     const settings = resolveSettings({}, {}, saved)
     expect(shown(settings, flag)).toEqual({value: byContext![1], source: {from: 'context', name: 'dev'}})
-    expect(sourceOf(settings[flag]!, flag)).toBe(`context "dev" (${key})`)
+    expect(describeSource(settings[flag]!, flag)).toBe(`context "dev" (${key})`)
   })
 
   test('is not set by an empty flag, variable or key', () => {
@@ -83,7 +83,7 @@ describe('without flags, variables and context', () => {
   test('there are defaults for server, timeout, TLS first and name, and nothing else', () => {
     const source = {from: 'default', name: 'default'}
     const {server, ...others} = resolveSettings({}, {}, undefined, '1.2.3')
-    expect(server.value.map(urlOf)).toEqual(['nats://127.0.0.1:4222'])
+    expect(server.value.map(formatUrl)).toEqual(['nats://127.0.0.1:4222'])
     expect(JSON.parse(JSON.stringify(others))).toEqual({
       timeout: {value: 5000, source},
       tlsfirst: {value: false, source},

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {consumerFilter, type FindOptions} from '../../../src/lib/consumer/find.ts'
+import {consumerFilter, type FindConsumerOptions} from '../../../src/lib/consumer/find.ts'
 import {renderConsumerInfo} from '../../../src/lib/consumer/info.ts'
 import {renderConsumerReport, renderConsumers} from '../../../src/lib/consumer/table.ts'
 import {consumerWarnings} from '../../../src/lib/jetstream/consumer-health.ts'
@@ -23,7 +23,7 @@ const LIST = [
     priority_groups: [{group: 'g', pinned_client_id: 'x'}],
   }),
 ]
-const found = (options: FindOptions) =>
+const found = (options: FindConsumerOptions) =>
   consumerFilter(
     options,
     () => {},
@@ -33,7 +33,7 @@ const found = (options: FindOptions) =>
     .join(' ')
 
 describe('consumerFilter', () => {
-  test.each<[FindOptions, string]>([
+  test.each<[FindConsumerOptions, string]>([
     [{}, 'idle busy push pinned'],
     [{push: true}, 'push'],
     [{push: true, invert: true}, 'idle busy pinned'],

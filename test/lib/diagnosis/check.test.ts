@@ -2,17 +2,17 @@ import {expect, test} from 'vitest'
 import {checkReplicas, checkUsage} from '../../../src/lib/diagnosis/check/jetstream.ts'
 import {renderMetrics} from '../../../src/lib/diagnosis/check/prometheus.ts'
 import {renderNagios, renderNagiosSummary} from '../../../src/lib/diagnosis/check/render.ts'
-import {type CheckResult, levelOf, type Target} from '../../../src/lib/diagnosis/check/run.ts'
+import {type CheckResult, findWorstLevel, type CheckTarget} from '../../../src/lib/diagnosis/check/run.ts'
 import {checkServer, type Demands, meta, type ServerLimits} from '../../../src/lib/diagnosis/check/servers.ts'
 import {readVariables} from '../../../src/lib/diagnosis/servers.ts'
 import {
   type Level,
-  limitsOf,
+  readLimits,
   type Measure,
-  type Status,
+  type CheckStatus,
   seconds,
   timed,
-  type Verdict,
+  type CheckVerdict,
 } from '../../../src/lib/diagnosis/status.ts'
 import type {AccountInfo} from '../../../src/lib/jetstream/requirements.ts'
 import {readStreamInfo, type StreamInfo} from '../../../src/lib/jetstream/streams.ts'
@@ -29,13 +29,13 @@ test.each<[warn: number | undefined, critical: number | undefined, limits: objec
   [0, undefined, {warn: 0, critical: 1000}],
   [7, 7, {warn: 7, critical: 7}],
 ])('--a %s --b %s override defaults that contradict them', (a, b, limits) =>
-  expect(limitsOf({a, b}, 'a', 'b', HALF)).toEqual({...limits, isLow: false}),
+  expect(readLimits({a, b}, 'a', 'b', HALF)).toEqual({...limits, isLow: false}),
 )
 
 test('rejects an alert before its warning, unless low values can be bad', () => {
-  expect(() => limitsOf({a: 2, b: 1}, 'a', 'b')).toThrow('--a is above --b: the warning would come after the alert')
-  expect(() => limitsOf({a: 1, b: 2}, 'a', 'b', {isLow: true})).toThrow('--a is below --b')
-  expect(limitsOf({a: 2, b: 1}, 'a', 'b', {})).toMatchObject({warn: 2, critical: 1})
+  expect(() => readLimits({a: 2, b: 1}, 'a', 'b')).toThrow('--a is above --b: the warning would come after the alert')
+  expect(() => readLimits({a: 1, b: 2}, 'a', 'b', {isLow: true})).toThrow('--a is below --b')
+  expect(readLimits({a: 2, b: 1}, 'a', 'b', {})).toMatchObject({warn: 2, critical: 1})
 })
 
 test.each([
@@ -57,7 +57,7 @@ test('durations are measured in seconds, to the nanosecond', () =>
     help: 'Time',
   }))
 
-const summary = ({statuses, measures}: Verdict) => ({
+const summary = ({statuses, measures}: CheckVerdict) => ({
   statuses: statuses.map(({level, text}) => `${level}: ${text}`),
   measures: Object.fromEntries(measures.map(({name, value}) => [name, value])),
 })
@@ -264,7 +264,7 @@ test.each<[Level[], Level]>([
   [['ok', 'unknown'], 'unknown'],
   [['unknown', 'warning', 'ok'], 'warning'],
   [['warning', 'critical', 'unknown'], 'critical'],
-])('%j is %s', (levels, worst) => expect(levelOf(levels.map((level): Status => ({level, text: ''})))).toBe(worst))
+])('%j is %s', (levels, worst) => expect(findWorstLevel(levels.map((level): CheckStatus => ({level, text: ''})))).toBe(worst))
 
 /** A hub and a leaf node whose clusters share one system account. */
 const servers: Pick<Servers, 'ask'> = {
@@ -281,7 +281,7 @@ const look = (domain?: string) => {
   const settings = domain ? {'js-domain': {value: domain}} : {}
   const target = {settings, timeout: 1000, servers: async () => servers}
   const options = {expect: 1, 'lag-critical': 1, 'seen-critical': 1, json: undefined}
-  return meta.prepare(options).look(target as unknown as Target)
+  return meta.prepare(options).look(target as unknown as CheckTarget)
 }
 
 test('explains several meta leaders, and --js-domain selects one', async () => {

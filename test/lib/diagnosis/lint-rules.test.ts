@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {sameConnection} from '../../../src/lib/diagnosis/lint/lint.ts'
 import {findProblems, RULES, type StreamRule} from '../../../src/lib/diagnosis/lint/rules.ts'
-import {CONSUMER, type LintProblem, type Setup, STREAM, setupOf} from '../../../src/lib/diagnosis/lint/setup.ts'
+import {CONSUMER, type LintProblem, type LintSetup, STREAM, createLintSetup} from '../../../src/lib/diagnosis/lint/setup.ts'
 import type {StreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {pick} from '../../../src/lib/system/conform.ts'
 
@@ -77,8 +77,8 @@ type Change = {
   mirror?: object
   /** Changes to the consumer above, for each consumer. */
   consumers?: {config?: object; [field: string]: unknown}[]
-  twins?: Setup['twins']
-  orphans?: Setup['orphans']
+  twins?: LintSetup['twins']
+  orphans?: LintSetup['orphans']
 }
 
 function problems(
@@ -97,7 +97,7 @@ function problems(
     ...more,
     config: {...CONSUMER_INFO.config, ...config},
   }))
-  const setup = setupOf(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
+  const setup = createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
   return RULES[rule].find(setup, {idle: 30 * 86_400_000})
 }
 
@@ -410,7 +410,7 @@ test('a blocked consumer is critical unless its clients still acknowledge messag
 
 test('a general problem is left out if a more specific check explains it, but never a critical one', () => {
   const found = (consumer: object) => {
-    const setup = setupOf(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
+    const setup = createLintSetup(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
     return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(({check}) => check)
   }
   expect(found({num_redelivered: 1})).toEqual(['ack-wait'])
@@ -443,7 +443,7 @@ test('supports numbers above 2^53, and empty answers', () => {
       health: [],
       domain: '',
     }
-    for (const {evidence} of RULES[rule].find(empty as unknown as Setup, {idle: 0}))
+    for (const {evidence} of RULES[rule].find(empty as unknown as LintSetup, {idle: 0}))
       expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
   }
 })

@@ -2,7 +2,7 @@ import {expect, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {abandonedChunks} from '../../../src/lib/diagnosis/lint/streams.ts'
-import {apiOver} from '../../../src/lib/jetstream/api.ts'
+import {createApi} from '../../../src/lib/jetstream/api.ts'
 import {streamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {connectTo} from '../../support/client.ts'
 import {atEnd} from '../../support/lifetime.ts'
@@ -16,7 +16,7 @@ test('chunks without an object are abandoned after a day', async () => {
   const settings = resolveSettings({server: url}, {})
   const connection = await openConnection(settings, {warn: () => {}})
   atEnd(() => closeConnection(connection))
-  const api = apiOver(connection, settings)
+  const api = createApi(connection, settings)
 
   const info = await streamInfo(api, 'OBJ_FILES')
   const unchecked: string[] = []

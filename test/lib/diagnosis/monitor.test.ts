@@ -5,12 +5,12 @@ import {
   monitorStream,
   type StreamThresholds,
 } from '../../../src/lib/diagnosis/monitor.ts'
-import {judge, type Level, type Limits} from '../../../src/lib/diagnosis/status.ts'
+import {judge, type Level, type CheckLimits} from '../../../src/lib/diagnosis/status.ts'
 import type {Integer} from '../../../src/lib/integers.ts'
 import {readConsumer} from '../../../src/lib/jetstream/consumers.ts'
 import {readStreamInfo} from '../../../src/lib/jetstream/streams.ts'
 
-test.each<[Limits, [value: Integer, level: Level | undefined][]]>([
+test.each<[CheckLimits, [value: Integer, level: Level | undefined][]]>([
   [
     {warn: 5, critical: 10},
     [

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {KINDS, readEvent} from '../../../src/lib/events/event.ts'
-import {sourcesOf} from '../../../src/lib/events/follow.ts'
+import {selectSources} from '../../../src/lib/events/follow.ts'
 import {messageTypes} from '../../../src/lib/schema/types.ts'
 
 const describe = (body: unknown, subject = 'x') => readEvent(subject, JSON.stringify(body), 0).description
@@ -52,7 +52,7 @@ test('describes events that tests cannot trigger', () => {
 
 test('omits subjects that another one covers', () => {
   const subjects = (choice: object, prefix?: string) =>
-    sourcesOf({'srv-advisory': false, ...choice}, prefix).map(([, subject]) => subject)
+    selectSources({'srv-advisory': false, ...choice}, prefix).map(([, subject]) => subject)
   expect(subjects({'js-advisory': true, subjects: ['$JS.EVENT.>', 'a', 'a']})).toEqual(['$JS.EVENT.>', 'a'])
   expect(subjects({'js-metric': true}, 'js.events')).toEqual(['js.events.METRIC.>'])
 })

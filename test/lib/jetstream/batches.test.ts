@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {getBatches} from '../../../src/lib/jetstream/read/batches.ts'
-import {frameOf} from '../../../src/lib/jetstream/read/direct-message.ts'
+import {createFrame} from '../../../src/lib/jetstream/read/direct-message.ts'
 import type {Fetched, Getter} from '../../../src/lib/jetstream/read/getter.ts'
 import {covers} from '../../../src/lib/message/subject.ts'
 import {generator} from '../../support/random.ts'
@@ -8,7 +8,7 @@ import {generator} from '../../support/random.ts'
 const NOTHING = Buffer.alloc(0)
 
 const stored = (sequence: number, subject = 'a.1', body = NOTHING): Fetched => ({
-  frame: frameOf(subject, NOTHING, body),
+  frame: createFrame(subject, NOTHING, body),
   delivered: {sequence, pending: 0, time: 0},
 })
 

@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {
   countLeaders,
   describePlan,
-  type Member,
+  type BalanceMember,
   planBalance,
   renderLeaders,
 } from '../../../src/lib/jetstream/balance.ts'
@@ -44,11 +44,11 @@ test('leaders are counted for each server that has any, and shown as shares of t
 ╰────────┴─────────┴───────────┴──────────────╯`)
 })
 
-const member = (name: string, leader: string, ...peers: string[]): Member => ({
+const member = (name: string, leader: string, ...peers: string[]): BalanceMember => ({
   name,
   cluster: {name: 'C1', leader, replicas: peers.map((peer) => ({name: peer, current: !peer.endsWith('!')}))},
 })
-const apply = (members: Member[]) => {
+const apply = (members: BalanceMember[]) => {
   const [plan] = planBalance(members)
   const counts = new Map(plan!.leaders)
   for (const {from, to} of plan!.moves) {
@@ -93,7 +93,7 @@ describe('planBalance', () => {
   })
 
   test('ignores streams that are not clustered or have no leader', () => {
-    const odd: Member[] = [{name: 'A', cluster: {leader: 'n1'}}, {name: 'B'}, {name: 'C', cluster: {name: 'C1'}}]
+    const odd: BalanceMember[] = [{name: 'A', cluster: {leader: 'n1'}}, {name: 'B'}, {name: 'C', cluster: {name: 'C1'}}]
     expect(planBalance(odd)).toEqual([])
   })
 })

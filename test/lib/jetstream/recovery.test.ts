@@ -1,7 +1,7 @@
 import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {Condition, InFlight, type PendingMessage} from '../../../src/lib/jetstream/publish/in-flight.ts'
-import {recoveryOf} from '../../../src/lib/jetstream/publish/recovery.ts'
+import {PublishCondition, InFlight, type PendingMessage} from '../../../src/lib/jetstream/publish/in-flight.ts'
+import {createRecovery} from '../../../src/lib/jetstream/publish/recovery.ts'
 import type {Outgoing} from '../../../src/lib/message/outgoing.ts'
 import {connectTo} from '../../support/client.ts'
 import {startServer} from '../../support/server.ts'
@@ -9,7 +9,7 @@ import {startServer} from '../../support/server.ts'
 test('a message is not sent again if the connection is lost during the search for its stream', async () => {
   const {url} = await startServer()
   const inFlight = new InFlight<Outgoing>()
-  const condition = new Condition()
+  const condition = new PublishCondition()
   const sent: boolean[] = []
   let isConnected = true
   let searches = 0
@@ -20,7 +20,7 @@ test('a message is not sent again if the connection is lost during the search fo
   }, 10)
   onTestFinished(() => clearInterval(ticks))
   const stored = (message: PendingMessage<Outgoing>) => inFlight.stored(message, undefined)
-  const recovery = recoveryOf({
+  const recovery = createRecovery({
     api: new JetStreamApi((await connectTo(url)).nc, {timeout: 5000}),
     inFlight,
     condition,

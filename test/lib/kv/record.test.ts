@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import type {Bucket} from '../../../src/lib/jetstream/bucket/keys.ts'
 import {entryLine, frameEntry, isValue, valueSize} from '../../../src/lib/kv/entry.ts'
-import {headersOf, readEntry} from '../../../src/lib/kv/record.ts'
+import {createEntryHeaders, readEntry} from '../../../src/lib/kv/record.ts'
 import {KeyIndex} from '../../../src/lib/kv/scan.ts'
 import {Frame} from '../../../src/lib/wire/scanner.ts'
 
@@ -49,7 +49,7 @@ describe('a message of a bucket', () => {
         ['Owner', 'b'],
       ],
     })
-    expect(headersOf(entry)).toEqual(entry.headers)
+    expect(createEntryHeaders(entry)).toEqual(entry.headers)
   })
 })
 
@@ -60,7 +60,7 @@ describe('a line', () => {
       expected,
     )
     const purge = readEntry('{"key":"k","operation":"PURGE","headers":{"Nats-TTL":"1h"}}')
-    expect(headersOf(purge)).toEqual([
+    expect(createEntryHeaders(purge)).toEqual([
       ['KV-Operation', 'PURGE'],
       ['Nats-Rollup', 'sub'],
       ['Nats-TTL', '1h'],

@@ -5,7 +5,7 @@ import type {Json} from '../../../src/lib/jetstream/api.ts'
 import {configure} from '../../../src/lib/manifest/configure.ts'
 import {readManifests} from '../../../src/lib/manifest/read.ts'
 import {resourceNames} from '../../../src/lib/manifest/resource-names.ts'
-import type {Stored} from '../../../src/lib/manifest/stored.ts'
+import type {StoredAsset} from '../../../src/lib/manifest/stored.ts'
 import {hasOnlyManifests, manifestNames, manifestsToYaml, toManifests} from '../../../src/lib/manifest/to-kubernetes.ts'
 import {CONTROLLER_FIELDS} from '../../support/controller.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -35,12 +35,12 @@ function faults(value: unknown, schema: Schema | undefined, path: string): strin
 }
 
 /** Generates a random file, and returns its streams in the form in which a server stores them. */
-async function generated(seed: number): Promise<Stored[]> {
+async function generated(seed: number): Promise<StoredAsset[]> {
   const file = join(temporaryFolder(), 'all.json')
   writeFileSync(file, JSON.stringify(randomManifest(seeded(seed))))
   const wanted = await readManifests([file], {env: {}, notice() {}})
   return [...wanted].map(([stream, {config: given, consumers}]) => {
-    const config = configure({stream}, undefined, given!) as Stored['config']
+    const config = configure({stream}, undefined, given!) as StoredAsset['config']
     const inner = [...consumers].map(([consumer, one]) => ({
       name: consumer,
       config: configure({stream, consumer}, undefined, one.config, config),
@@ -49,11 +49,11 @@ async function generated(seed: number): Promise<Stored[]> {
   })
 }
 
-const stream = (name: string, fields: Json = {}): Stored => ({
-  config: configure({stream: name}, undefined, fields) as Stored['config'],
+const stream = (name: string, fields: Json = {}): StoredAsset => ({
+  config: configure({stream: name}, undefined, fields) as StoredAsset['config'],
   consumers: [],
 })
-const render = (found: Stored[]) => {
+const render = (found: StoredAsset[]) => {
   const warnings: string[] = []
   const names = manifestNames(found.map(({config}) => config.name))
   return {manifests: toManifests(found, names, (text) => warnings.push(text)), warnings}

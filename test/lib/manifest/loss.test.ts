@@ -2,7 +2,7 @@ import {expect, test} from 'vitest'
 import {forEachConcurrently} from '../../../src/lib/concurrent.ts'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
-import {apiOver, ifFound, JetStreamApi, type Json} from '../../../src/lib/jetstream/api.ts'
+import {createApi, ifFound, JetStreamApi, type Json} from '../../../src/lib/jetstream/api.ts'
 import {consumerInfo} from '../../../src/lib/jetstream/consumers.ts'
 import {streamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
@@ -88,7 +88,7 @@ test('apply never deletes messages that its plan does not announce, whichever re
   const settings = resolveSettings({server: url}, {})
   const connection = await openConnection(settings, {warn: () => {}, lost: () => {}})
   atEnd(() => closeConnection(connection, 1000))
-  const api = apiOver(connection, settings)
+  const api = createApi(connection, settings)
   const stateOf = async (stream: string) => (await ifFound(streamInfo(api, stream)))?.state
   const positionOf = async (stream: string) => (await ifFound(consumerInfo(api, stream, 'C')))?.ack_floor?.stream_seq
   const acknowledgeOne = async (stream: string) => {

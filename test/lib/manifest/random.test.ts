@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {UsageError} from '../../../src/lib/errors.ts'
 import {CONSUMER_FIELDS} from '../../../src/lib/jetstream/config/consumer-fields.ts'
-import {convertFields, differences, type Fields, type Kind} from '../../../src/lib/jetstream/config/fields.ts'
+import {convertFields, differences, type Fields, type FieldKind} from '../../../src/lib/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import {toYaml} from '../../../src/lib/manifest/export.ts'
 import {readManifests} from '../../../src/lib/manifest/read.ts'
@@ -162,7 +162,7 @@ test('exported files are read back without differences', async () => {
     const special = some(() => parts[random(parts.length)], 1).join('')
     return random(2) === 0 ? special + token() : token() + special
   }
-  const randomValue = (kind: Kind, name: string): unknown => {
+  const randomValue = (kind: FieldKind, name: string): unknown => {
     if (kind === 'name') return token()
     if (kind === 'text') return name.startsWith('filter') ? `${token()}.>` : text()
     if (kind === 'flag') return random(2) === 0

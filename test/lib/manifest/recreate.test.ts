@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {JetStreamApi, type Json} from '../../../src/lib/jetstream/api.ts'
-import type {Outcome} from '../../../src/lib/manifest/apply.ts'
+import type {ApplyOutcome} from '../../../src/lib/manifest/apply.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
 import {applyPlanned} from '../../support/apply.ts'
 import {connectTo} from '../../support/client.ts'
@@ -52,7 +52,7 @@ async function recreate({
   consumer = {max_deliver: 9},
   planned,
   ...hooks
-}: Options): Promise<Outcome> {
+}: Options): Promise<ApplyOutcome> {
   await client.api('STREAM.DELETE.S').catch(() => {})
   await client.createStream('S', {description: 'by hand', max_msgs: 100})
   for (const name of ['C', 'D']) await putConsumer(name)

@@ -8,8 +8,8 @@ import {STREAM_FIELDS} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import {listConsumers} from '../../../src/lib/jetstream/consumers.ts'
 import {listStreams} from '../../../src/lib/jetstream/streams.ts'
 import type {Change} from '../../../src/lib/manifest/change.ts'
-import {titleOf} from '../../../src/lib/manifest/defaults.ts'
-import {formatOf} from '../../../src/lib/manifest/export-files.ts'
+import {formatAssetTitle} from '../../../src/lib/manifest/defaults.ts'
+import {chooseExportFormat} from '../../../src/lib/manifest/export-files.ts'
 import {planChanges} from '../../../src/lib/manifest/plan.ts'
 import {readManifests, type Wanted} from '../../../src/lib/manifest/read.ts'
 import {readStored} from '../../../src/lib/manifest/stored.ts'
@@ -46,7 +46,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   /** Exports everything. Adds a warning to `lost` for settings that the format cannot express. */
   const exported = async (format: 'nats' | 'kubernetes', lost: string[] = []) => {
     const {found, all} = await readStored(api, [])
-    return formatOf(format, all, (text) => lost.push(text))
+    return chooseExportFormat(format, all, (text) => lost.push(text))
       .describe(found)
       .toYaml()
   }
@@ -63,7 +63,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
       for (const format of FORMATS) {
         const lost: string[] = []
         const changes = await planChanges(api, await read(await exported(format, lost)), {})
-        const isKept = (change: Change) => !lost.some((text) => text.includes(titleOf(change)))
+        const isKept = (change: Change) => !lost.some((text) => text.includes(formatAssetTitle(change)))
         open.push(...described(seed, changes.filter(isKept)))
       }
     }

@@ -1,12 +1,12 @@
 import Ajv from 'ajv/dist/2020.js'
 import {describe, expect, test} from 'vitest'
-import {findType, messageTypes, schemaOf} from '../../../src/lib/schema/types.ts'
-import {faultsOf} from '../../../src/lib/schema/validate.ts'
+import {findType, messageTypes, loadSchema} from '../../../src/lib/schema/types.ts'
+import {listFaults} from '../../../src/lib/schema/validate.ts'
 
 const ajv = new Ajv({strict: false})
 
 test.each(messageTypes)('%s has a complete schema of draft 2020-12', (type) => {
-  const schema = schemaOf(type)
+  const schema = loadSchema(type)
   expect(schema).toMatchObject({$schema: 'https://json-schema.org/draft/2020-12/schema', title: type})
   expect(ajv.validateSchema(schema)).toBe(true)
   const references = JSON.stringify(schema).matchAll(/"\$ref":"([^"]+)"/g)
@@ -63,9 +63,9 @@ describe('faults', () => {
     ['stream_action', {...event, stream: 'S', action: 'create', more: 1}, []],
     ['stream_delete_response', {success: 'x'}, ['/type: is missing', '/success: must be boolean but is "x"']],
     ['io.nats.nope', {}, ['unknown schema type io.nats.nope: `nats schema search` lists them']],
-  ])('%s %j', (name, message, faults) => expect(faultsOf(message, name).toSorted()).toEqual(faults.toSorted()))
+  ])('%s %j', (name, message, faults) => expect(listFaults(message, name).toSorted()).toEqual(faults.toSorted()))
 
   test('accept 64-bit integers', () => {
-    expect(faultsOf({...stream, first_seq: 18446744073709551615n}, 'stream_configuration')).toEqual([])
+    expect(listFaults({...stream, first_seq: 18446744073709551615n}, 'stream_configuration')).toEqual([])
   })
 })

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {RequestCounts, requestOf} from '../../../src/lib/server/watch.ts'
+import {RequestCounts, nameApiRequest} from '../../../src/lib/server/watch.ts'
 
 describe('names of API requests', () => {
   const all = {consumers: true, compact: true}
@@ -12,7 +12,7 @@ describe('names of API requests', () => {
     ['$JS.API.CONSUMER.CREATE.ORDERS.C.orders.new', {...all, consumers: false}, 'CONSUMER.CREATE.ORDERS.*'],
     ['$JS.API.CONSUMER.LIST.ORDERS', {...all, consumers: false}, 'CONSUMER.LIST.ORDERS'],
   ])('%s with %j', (subject, naming, request) => {
-    expect(requestOf(subject, naming)).toBe(request)
+    expect(nameApiRequest(subject, naming)).toBe(request)
   })
 })
 

@@ -4,7 +4,7 @@ import {Delivery} from '../../../src/lib/jetstream/consume/delivery.ts'
 import {parsePosition} from '../../../src/lib/jetstream/read/position.ts'
 import {compileJsonPath} from '../../../src/lib/json-path.ts'
 import {compileMatcher, contextWindow, type MatchOptions} from '../../../src/lib/stream/grep.ts'
-import type {Stored} from '../../../src/lib/stream/messages.ts'
+import type {StreamMessage} from '../../../src/lib/stream/messages.ts'
 import {Frame} from '../../../src/lib/wire/scanner.ts'
 
 describe('the reply subject of a delivery', () => {
@@ -119,7 +119,7 @@ describe('context', () => {
     const window = contextWindow(before, after, ({stored, match, gap}) => {
       shown += `${gap ? '|' : ''}${match ? stored.sequence : `(${stored.sequence})`}`
     })
-    for (const [i, mark] of [...row].entries()) window.add({sequence: i} as Stored, mark === 'x')
+    for (const [i, mark] of [...row].entries()) window.add({sequence: i} as StreamMessage, mark === 'x')
     return shown
   }
   test.each([

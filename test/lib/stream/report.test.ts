@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {streamWarnings} from '../../../src/lib/jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {renderStreamInfo} from '../../../src/lib/stream/info.ts'
-import {renderReplication, renderReport, renderSubjects, replicationsOf, toDot} from '../../../src/lib/stream/report.ts'
+import {renderReplication, renderReport, renderSubjects, listReplications, toDot} from '../../../src/lib/stream/report.ts'
 
 const stream = (config: object, rest: object = {}): StreamInfo =>
   readStreamInfo({config: {name: 'A', ...config}, ...rest} as never)
@@ -54,7 +54,7 @@ describe('reports', () => {
       {name: 'Z', active: -1, lag: 5},
       {name: 'B', active: 546_840_977, lag: 1234, filter_subject: 'b.*'},
     ]
-    const list = replicationsOf([stream({}, {sources})])
+    const list = listReplications([stream({}, {sources})])
     expect(list.map(({state}) => state.name)).toEqual(['B', 'Z'])
     const row = (raw: boolean, name: string) => cells(renderReplication(list, raw), name)?.slice(5, 8)
     expect(row(false, 'B')).toEqual([' b.* untransformed      ', '  547ms ', ' 1,234 '])
@@ -64,7 +64,7 @@ describe('reports', () => {
 
   test('draw the replication between streams as a graph', () => {
     const transforms = [{src: 'a', dest: 'x.a'}, {src: 'b'}]
-    const list = replicationsOf([
+    const list = listReplications([
       stream({name: 'MIR'}, {mirror: {name: 'A', lag: 0}}),
       stream(
         {name: 'AGG'},

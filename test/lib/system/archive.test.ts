@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {Archive} from '../../../src/lib/system/archive.ts'
-import {answersOf, type Question} from '../../../src/lib/system/servers.ts'
+import {collectAnswers, type Question} from '../../../src/lib/system/servers.ts'
 import {writeArchive} from '../../support/archive.ts'
 import {nats} from '../../support/cli.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -27,7 +27,7 @@ const archive = await writeArchive({
 })
 
 const ask = async (question: Question) => {
-  const {answers, faults} = await answersOf(await Archive.open(archive), question)
+  const {answers, faults} = await collectAnswers(await Archive.open(archive), question)
   return {names: answers.map(({server}) => server.name), data: answers.map(({data}) => data), faults}
 }
 
@@ -80,7 +80,7 @@ test('names servers that are missing in an archive, with the reason if known', a
     'clusters/C1/N1/variables/0001.json': answer('N1', {}),
     'misc/audit_gather_metadata.json': JSON.stringify({complete: false, problems}),
   })
-  const {faults, active} = await answersOf(await Archive.open(partial), {kind: 'VARZ'})
+  const {faults, active} = await collectAnswers(await Archive.open(partial), {kind: 'VARZ'})
   expect({faults, active}).toEqual({faults: [{server: 'N2', problem: 'it did not answer'}], active: 2})
 })
 

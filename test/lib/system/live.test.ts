@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {LiveServers} from '../../../src/lib/system/live.ts'
-import {answersOf, type Question} from '../../../src/lib/system/servers.ts'
+import {collectAnswers, type Question} from '../../../src/lib/system/servers.ts'
 import {type Client, connectTo} from '../../support/client.ts'
 import {type System, startSystem} from '../../support/system.ts'
 
@@ -15,7 +15,7 @@ beforeAll(async () => {
 /** Sends a request, with enough time for a busy machine. */
 const ask = async (question: Question, {timeout = 20_000, url}: {timeout?: number; url?: string} = {}) => {
   const {nc} = url ? await connectTo(url) : client
-  const {answers, ...outcome} = await answersOf(new LiveServers(nc, timeout), question)
+  const {answers, ...outcome} = await collectAnswers(new LiveServers(nc, timeout), question)
   return {...outcome, answers, names: answers.map(({server}) => server.name).toSorted()}
 }
 

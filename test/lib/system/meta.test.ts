@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {type Answer, readAnswer} from '../../../src/lib/system/answer.ts'
-import {metaGroupOf} from '../../../src/lib/system/meta.ts'
+import {findMetaGroup} from '../../../src/lib/system/meta.ts'
 
 /** A JSZ response, shortened. */
 const answer = (name: string, cluster: string, leader?: string) =>
@@ -13,12 +13,12 @@ const answer = (name: string, cluster: string, leader?: string) =>
 
 test('returns the group as its leader reports it', () => {
   const answers = [answer('N1', 'C1', 'N2'), answer('N2', 'C1', 'N2'), answer('N3', 'C1', ''), answer('N4', 'C2')]
-  expect(metaGroupOf(answers)).toMatchObject({name: 'C1', leader: 'N2'})
-  expect(metaGroupOf(answers.slice(2))).toBeUndefined()
+  expect(findMetaGroup(answers)).toMatchObject({name: 'C1', leader: 'N2'})
+  expect(findMetaGroup(answers.slice(2))).toBeUndefined()
 })
 
 test('refuses several leaders, as with leaf nodes, and names them', () => {
   const answers = [answer('N2', 'HUB', 'N2'), answer('N1', 'LEAF', 'N1'), answer('N2', 'LEAF', 'N1')]
   const message = 'there are 2 JetStream meta leaders: N1 (cluster LEAF), N2 (cluster HUB)'
-  expect(() => metaGroupOf(answers)).toThrow(expect.objectContaining({message, exitCode: 8}))
+  expect(() => findMetaGroup(answers)).toThrow(expect.objectContaining({message, exitCode: 8}))
 })

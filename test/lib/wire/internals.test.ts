@@ -4,7 +4,7 @@ import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import type {Connection} from '../../../src/lib/wire/connection.ts'
-import {handlerOf} from '../../../src/lib/wire/internals.ts'
+import {getProtocolHandler} from '../../../src/lib/wire/internals.ts'
 import {startServer, type TestServer} from '../../support/server.ts'
 
 let server: TestServer
@@ -58,7 +58,7 @@ describe('nats.js has', () => {
   })
 
   test('a connectError for failed logins', async () => {
-    const handler = handlerOf(await connect())
+    const handler = getProtocolHandler(await connect())
     expect('connectError' in handler && 'lastError' in handler).toBe(true)
   })
 })

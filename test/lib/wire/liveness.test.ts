@@ -1,7 +1,7 @@
 import {expect, onTestFinished, test, vi} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
-import {handlerOf} from '../../../src/lib/wire/internals.ts'
+import {getProtocolHandler} from '../../../src/lib/wire/internals.ts'
 import {pauseReading, resumeReading} from '../../../src/lib/wire/tap.ts'
 import {until} from '../../support/client.ts'
 import {startServer} from '../../support/server.ts'
@@ -11,7 +11,7 @@ test('disconnects from a stuck server although the system still accepts writes, 
   const warnings: string[] = []
   const settings = resolveSettings({server: stuck.url, timeout: '1s'}, {})
   const nc = await openConnection(settings, {warn: (text) => warnings.push(text)})
-  const {servers} = handlerOf(nc)
+  const {servers} = getProtocolHandler(nc)
   servers.addServer(other.url.replace('nats://', ''))
   await stuck.freeze()
   const busy = setInterval(() => {

@@ -1,6 +1,6 @@
 import {hasJetStream} from '../../../lib/auth/account-limits.ts'
 import {chooseOperator, isSystem, operatorArg} from '../../../lib/auth/select.ts'
-import {accountsOf, usersOf} from '../../../lib/auth/store.ts'
+import {listAccounts, listUsers} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
@@ -18,10 +18,10 @@ export default class AuthAccountLs extends NatsCommand {
     const {args, flags} = await this.parse(AuthAccountLs)
     const report = ({message}: Error) => void this.warn(message)
 
-    const result = accountsOf(await chooseOperator(args.operator), report).map((account) => ({
+    const result = listAccounts(await chooseOperator(args.operator), report).map((account) => ({
       name: account.name,
       subject: account.claims.sub,
-      users: usersOf(account, report).length,
+      users: listUsers(account, report).length,
       jetstream: hasJetStream(account.claims.nats.limits),
       system: isSystem(account),
     }))

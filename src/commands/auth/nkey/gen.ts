@@ -1,5 +1,5 @@
 import {readInput, refuseExisting, writeNew} from '../../../lib/auth/files.ts'
-import {KEY_KINDS, type KeyKind, keyFromEntropy, newKey, seedOf, vanityKey} from '../../../lib/auth/nkeys.ts'
+import {KEY_KINDS, type KeyKind, keyFromEntropy, newKey, getSeed, vanityKey} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, Flags, override, text} from '../../../lib/flags.ts'
 
@@ -36,7 +36,7 @@ export default class AuthNkeyGen extends NatsCommand {
         : vanity !== undefined
           ? await vanityKey(type, vanity, this.interrupt)
           : newKey(type)
-    const [seed, publicKey] = [seedOf(key), key.getPublicKey()]
+    const [seed, publicKey] = [getSeed(key), key.getPublicKey()]
     key.clear()
     if (output !== undefined) writeNew(output, `${seed}\n`, force)
 

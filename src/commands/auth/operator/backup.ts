@@ -1,4 +1,4 @@
-import {backupOf, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '../../../lib/auth/backup.ts'
+import {createBackup, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '../../../lib/auth/backup.ts'
 import {readKey, writeNew} from '../../../lib/auth/files.ts'
 import {readJwt} from '../../../lib/auth/jwt.ts'
 import {chooseOperator} from '../../../lib/auth/select.ts'
@@ -30,7 +30,7 @@ export default class AuthOperatorBackup extends NatsCommand {
     const key = flags.key === undefined ? undefined : await readKey(flags.key)
 
     const canReplace = flags.force || isReplaceable(args.output, operator)
-    writeNew(args.output, backupOf(operator, key), canReplace)
+    writeNew(args.output, createBackup(operator, key), canReplace)
 
     this.log(`Wrote backup for ${operator.name} to ${args.output}`)
     if (!key)

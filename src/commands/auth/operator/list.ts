@@ -1,5 +1,5 @@
 import {selectedOperator} from '../../../lib/auth/select.ts'
-import {accountsOf, operators} from '../../../lib/auth/store.ts'
+import {listAccounts, operators} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
@@ -22,7 +22,7 @@ export default class AuthOperatorList extends NatsCommand {
       return {
         name: operator.name,
         subject: sub,
-        accounts: accountsOf(operator, report).length,
+        accounts: listAccounts(operator, report).length,
         account_server: nats.account_server_url ?? '',
         signing_keys: nats.signing_keys?.length ?? 0,
         selected: operator.name === selected,

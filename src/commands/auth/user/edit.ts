@@ -3,7 +3,7 @@ import {writeCredentials} from '../../../lib/auth/files.ts'
 import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {roleOf} from '../../../lib/auth/store.ts'
+import {findUserRole} from '../../../lib/auth/store.ts'
 import {applyUserFlags, isLimiting, userFlags} from '../../../lib/auth/user-limits.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {UsageError} from '../../../lib/errors.ts'
@@ -29,7 +29,7 @@ export default class AuthUserEdit extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthUserEdit)
     const user = await chooseUser(args, flags.operator)
-    const role = roleOf(user)
+    const role = findUserRole(user)
     if (role && (isLimiting(flags) || flags['clear-permissions']))
       throw new UsageError(
         `the permissions of user ${user.name} come from the role ${role.role}`,

@@ -1,6 +1,6 @@
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {roleOf, usersOf} from '../../../lib/auth/store.ts'
+import {findUserRole, listUsers} from '../../../lib/auth/store.ts'
 import {restricts} from '../../../lib/auth/user-limits.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 import {number} from '../../../lib/output/human.ts'
@@ -21,8 +21,8 @@ export default class AuthUserLs extends AccountCommand {
   async run() {
     const {flags, account} = await this.parseAccount(AuthUserLs)
 
-    const result = usersOf(account, ({message}) => void this.warn(message)).map((user) => {
-      const role = roleOf(user)
+    const result = listUsers(account, ({message}) => void this.warn(message)).map((user) => {
+      const role = findUserRole(user)
       const {pub, sub, subs = 0} = role?.template ?? user.claims.nats
       return {
         name: user.name,

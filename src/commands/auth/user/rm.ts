@@ -3,7 +3,7 @@ import {removeUser} from '../../../lib/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {kindOfKey} from '../../../lib/auth/nkeys.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {usersOf} from '../../../lib/auth/store.ts'
+import {listUsers} from '../../../lib/auth/store.ts'
 import {confirmation, examples, Flags} from '../../../lib/flags.ts'
 
 export default class AuthUserRm extends AccountCommand {
@@ -23,7 +23,7 @@ export default class AuthUserRm extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserRm)
     const isKey = flags.revoke && args.name !== undefined && kindOfKey(args.name) === 'user'
-    const isUnknown = isKey && !usersOf(account).some(({claims}) => claims.sub === args.name)
+    const isUnknown = isKey && !listUsers(account).some(({claims}) => claims.sub === args.name)
     const user = isUnknown ? undefined : await chooseUser(args, flags.operator)
     const [name, key] = [user?.name ?? args.name!, user?.claims.sub ?? args.name!]
     const result = {name, public_key: key, removed: user !== undefined, revoked: flags.revoke ?? false}

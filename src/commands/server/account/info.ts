@@ -6,7 +6,7 @@ import {type Row, renderRecord} from '../../../lib/output/record.ts'
 import type {Account} from '../../../lib/server/answers.ts'
 import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'
 import {archive, selection} from '../../../lib/system/flags.ts'
-import {answersOf, type Selection, type Servers} from '../../../lib/system/servers.ts'
+import {collectAnswers, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
 
 export default class ServerAccountInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -50,9 +50,9 @@ const ACCOUNT = {
  * Returns the response of the first server by name, preferably one with JetStream: others report that the account has
  * none.
  */
-async function readAccount(servers: Servers, name: string, select: Selection = {}) {
+async function readAccount(servers: Servers, name: string, select: ServerSelection = {}) {
   const question = {kind: 'ACCOUNTZ', options: {account: name}, select} as const
-  const {answers} = await answersOf(servers, question).catch((error) => {
+  const {answers} = await collectAnswers(servers, question).catch((error) => {
     throw /does not exist/i.test(error.message) ? new NotFoundError(`account ${name} does not exist`) : error
   })
   const found = answers.map(({data, server}) => {

@@ -8,8 +8,8 @@ import {isName} from '../../../lib/jetstream/name.ts'
 import {bytes, counted} from '../../../lib/output/human.ts'
 import {quote} from '../../../lib/secrets.ts'
 import {conform} from '../../../lib/system/conform.ts'
-import {metaGroupOf, refuseForeignApi} from '../../../lib/system/meta.ts'
-import {accountId, answersOf, type Servers} from '../../../lib/system/servers.ts'
+import {findMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
+import {accountId, collectAnswers, type Servers} from '../../../lib/system/servers.ts'
 import {delay} from '../../../lib/timer.ts'
 
 const POLL_MS = 100
@@ -79,8 +79,8 @@ const STREAMS = {stream_detail: [{name: '', state: {messages: 0, bytes: 0} as Co
  * @throws CliError if there are several meta leaders
  */
 async function streamsOfAccount(servers: Servers, account: string, expect?: number) {
-  const {answers} = await answersOf(servers, {kind: 'JSZ', options: {account, streams: true}, expect})
-  metaGroupOf(answers)
+  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: {account, streams: true}, expect})
+  findMetaGroup(answers)
   const streams = new Map<string, Content>()
   for (const {data} of answers)
     for (const {stream_detail} of conform(data.account_details, [STREAMS]))

@@ -1,8 +1,8 @@
 import {CheckCommand, outputFlags, wait} from '../../../lib/diagnosis/check/command.ts'
 import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
-import {summaryOf} from '../../../lib/diagnosis/check/render.ts'
-import {summaryIn} from '../../../lib/diagnosis/check/render-text.ts'
-import {levelOf} from '../../../lib/diagnosis/check/run.ts'
+import {summarizeResults} from '../../../lib/diagnosis/check/render.ts'
+import {renderSummaryAs} from '../../../lib/diagnosis/check/render-text.ts'
+import {findWorstLevel} from '../../../lib/diagnosis/check/run.ts'
 import {examples, Flags} from '../../../lib/flags.ts'
 
 export default class ServerCheckAll extends CheckCommand {
@@ -20,12 +20,12 @@ export default class ServerCheckAll extends CheckCommand {
   /** Each check has the fields of its own command. */
   async run() {
     const {flags} = await this.parse(ServerCheckAll)
-    const jobs = await readChecks(flags.config, (context) => this.settingsOf(context))
+    const jobs = await readChecks(flags.config, (context) => this.loadSettings(context))
 
     const results = await this.untilOk(jobs, flags.wait)
 
-    const level = levelOf(results.flatMap(({statuses}) => statuses))
+    const level = findWorstLevel(results.flatMap(({statuses}) => statuses))
     const {format = 'text', outfile, namespace} = flags
-    return this.report(summaryOf(results), level, {format, outfile}, summaryIn(results, namespace))
+    return this.report(summarizeResults(results), level, {format, outfile}, renderSummaryAs(results, namespace))
   }
 }

@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {connection} from '../../../lib/diagnosis/check/connection.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckConnection extends commandOf(connection) {
+export default class ServerCheckConnection extends createCheckCommand(connection) {
   readonly impact = 'reads'
   static override summary = 'Check connection and response times'
   static override aliases = ['server:check:conn']

@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {consumer} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckConsumer extends commandOf(consumer) {
+export default class ServerCheckConsumer extends createCheckCommand(consumer) {
   readonly impact = 'reads'
   static override summary = 'Check a consumer'
   static override description =

@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {deadLetters} from '../../../lib/diagnosis/check/dead-letters.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckDeadLetters extends commandOf(deadLetters) {
+export default class ServerCheckDeadLetters extends createCheckCommand(deadLetters) {
   readonly impact = 'reads'
   static override summary = 'Check the number of dead letters'
   static override description =

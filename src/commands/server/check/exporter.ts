@@ -36,7 +36,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
    * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in monitoring, 2 means
    * critical.
    */
-  protected override exitCodeOf({exitCode}: Described): number {
+  protected override toExitCode({exitCode}: Described): number {
     return exitCode === ExitCode.Usage ? CODES.unknown : exitCode
   }
 
@@ -52,7 +52,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
       format,
       namespace,
       tls: key === undefined || cert === undefined ? undefined : {key, cert},
-      load: () => readChecks(flags.config, (context) => this.settingsOf(context)),
+      load: () => readChecks(flags.config, (context) => this.loadSettings(context)),
       log: this.warn,
     })
     const {url} = exporter

@@ -1,7 +1,7 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {jetstream} from '../../../lib/diagnosis/check/jetstream.ts'
 
-export default class ServerCheckJetStream extends commandOf(jetstream) {
+export default class ServerCheckJetStream extends createCheckCommand(jetstream) {
   readonly impact = 'reads'
   static override summary = "Check an account's JetStream usage"
   static override aliases = ['server:check:js']

@@ -1,7 +1,7 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {kv} from '../../../lib/diagnosis/check/streams.ts'
 
-export default class ServerCheckKv extends commandOf(kv) {
+export default class ServerCheckKv extends createCheckCommand(kv) {
   readonly impact = 'reads'
   static override summary = 'Check a key-value bucket'
   static override examples = ['<%= config.bin %> <%= command.id %> --bucket CONFIG --key app.theme']

@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {message} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckMessage extends commandOf(message) {
+export default class ServerCheckMessage extends createCheckCommand(message) {
   readonly impact = 'reads'
   static override summary = 'Check the last message of a stream'
   static override examples = examples(

@@ -1,7 +1,7 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {meta} from '../../../lib/diagnosis/check/servers.ts'
 
-export default class ServerCheckMeta extends commandOf(meta) {
+export default class ServerCheckMeta extends createCheckCommand(meta) {
   readonly impact = 'reads'
   static override summary = 'Check the JetStream meta cluster'
   static override aliases = ['server:check:raft']

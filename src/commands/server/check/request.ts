@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {request} from '../../../lib/diagnosis/check/connection.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckRequest extends commandOf(request) {
+export default class ServerCheckRequest extends createCheckCommand(request) {
   readonly impact = 'writes'
   static override summary = 'Check a service by sending a request'
   static override aliases = ['server:check:req']

@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {server} from '../../../lib/diagnosis/check/servers.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckServer extends commandOf(server) {
+export default class ServerCheckServer extends createCheckCommand(server) {
   readonly impact = 'reads'
   static override summary = 'Check a server'
   static override description =

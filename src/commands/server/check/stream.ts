@@ -1,8 +1,8 @@
-import {commandOf} from '../../../lib/diagnosis/check/command.ts'
+import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {stream} from '../../../lib/diagnosis/check/streams.ts'
 import {examples} from '../../../lib/flags.ts'
 
-export default class ServerCheckStream extends commandOf(stream) {
+export default class ServerCheckStream extends createCheckCommand(stream) {
   readonly impact = 'reads'
   static override summary = 'Check a stream'
   static override description =

@@ -5,7 +5,7 @@ import {localTime} from '../../../lib/output/human.ts'
 import {renderRecord} from '../../../lib/output/record.ts'
 import {conform, pick, texts} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
-import {answersOf, byNameOrId, type Selection, type Servers} from '../../../lib/system/servers.ts'
+import {collectAnswers, byNameOrId, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
   readonly impact = 'writes'
@@ -36,8 +36,8 @@ export default class ServerConfigReload extends NatsCommand {
 
 type Configuration = Awaited<ReturnType<typeof readConfiguration>>
 
-async function readConfiguration(servers: Servers, select: Selection) {
-  const {answers} = await answersOf(servers, {kind: 'VARZ', select, expect: 1})
+async function readConfiguration(servers: Servers, select: ServerSelection) {
+  const {answers} = await collectAnswers(servers, {kind: 'VARZ', select, expect: 1})
   const {server, data} = answers[0]!
   const {jetstream} = conform(data, {jetstream: {config: {store_dir: ''}}})
   return {

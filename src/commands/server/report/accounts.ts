@@ -12,7 +12,7 @@ import {
   MAX_ROWS,
 } from '../../../lib/server/connections.ts'
 import {
-  type Ask,
+  type AskForReport,
   type Columns,
   ReportCommand,
   rank,
@@ -70,7 +70,7 @@ export default class ServerReportAccounts extends ReportCommand {
 
 type Options = {all?: boolean; sort: Sort; reverse?: boolean; top?: number; csv?: boolean; json?: boolean}
 
-async function reportAccounts(ask: Ask, {all, sort, reverse, top, csv, json}: Options) {
+async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
   const accounts = new Map<string, Row & Partial<Details>>()
   const rowOf = (account: string, name_tag = '') => {
     const none = {account, name_tag, connections: 0, ...integers('subs', ...SUMS)}

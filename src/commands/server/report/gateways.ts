@@ -6,7 +6,7 @@ import {
   between,
   type Columns,
   distinct,
-  nanosecondsOf,
+  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
@@ -40,7 +40,7 @@ function rowsOf({server, data}: Answer): Row[] {
     connection: `${cluster} ${address(connection.ip, connection.port)}`.trim(),
     id: `gid:${connection.cid}`,
     uptime: between(connection.start, data.now),
-    rtt: nanosecondsOf(connection.rtt),
+    rtt: toNanoseconds(connection.rtt),
     bytes: plus(connection.in_bytes, connection.out_bytes),
     accounts: accounts.length,
   })

@@ -1,7 +1,7 @@
 import {UsageError} from '../../../lib/errors.ts'
 import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
 import {
-  type Ask,
+  type AskForReport,
   type Columns,
   distinct,
   ReportCommand,
@@ -60,7 +60,7 @@ export default class ServerReportHealth extends ReportCommand {
   }
 }
 
-async function reportHealth(ask: Ask, options: object, order: {reverse?: boolean; top?: number}) {
+async function reportHealth(ask: AskForReport, options: object, order: {reverse?: boolean; top?: number}) {
   const answers: ({server: string; cluster: string; domain: string} & typeof HEALTH)[] = []
   await ask('HEALTHZ', options, ({server: {name: server, cluster, domain}, data}) => {
     answers.push({server, cluster, domain, ...conform(data, HEALTH)})

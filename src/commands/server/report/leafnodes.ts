@@ -3,7 +3,7 @@ import {bytes, span} from '../../../lib/output/human.ts'
 import {
   address,
   type Columns,
-  nanosecondsOf,
+  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
@@ -24,7 +24,7 @@ const LEAF = {
 const rowsOf = ({server, data}: Answer) =>
   conform(data.leafs, [{}]).map((leaf) => {
     const {ip, port, rtt, is_spoke: spoke, ...others} = pick(leaf, LEAF)
-    return {server: server.name, ...others, address: address(ip, port), rtt: nanosecondsOf(rtt), spoke}
+    return {server: server.name, ...others, address: address(ip, port), rtt: toNanoseconds(rtt), spoke}
   })
 type Row = ReturnType<typeof rowsOf>[number]
 

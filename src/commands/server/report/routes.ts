@@ -5,7 +5,7 @@ import {
   between,
   type Columns,
   distinct,
-  nanosecondsOf,
+  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
@@ -33,7 +33,7 @@ const rowsOf = ({server, data}: Answer) =>
       address: address(ip, port),
       id: `rid:${rid}`,
       uptime: between(start, data.now),
-      rtt: nanosecondsOf(rtt),
+      rtt: toNanoseconds(rtt),
       ...others,
     }
   })

@@ -4,7 +4,7 @@ import {CliError} from '../../../lib/errors.ts'
 import {makeFolder, writeWhole} from '../../../lib/files.ts'
 import {Args, count, examples} from '../../../lib/flags.ts'
 import {fileTime} from '../../../lib/output/human.ts'
-import {requestFlags, selectionOf, warnOfPages} from '../../../lib/server/request.ts'
+import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
 import type {Answer, Fault} from '../../../lib/system/answer.ts'
 import {conform} from '../../../lib/system/conform.ts'
 import {complete} from '../../../lib/system/servers.ts'
@@ -38,7 +38,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
     const options = {name: args.profile, debug: flags.level, ...(args.profile === 'cpu' ? {duration: SECOND} : {})}
     const servers = await this.servers(flags.archive)
     const broken: Fault[] = []
-    const {faults} = await servers.ask({kind: 'PROFILEZ', options, select: selectionOf(flags)}, (answer) => {
+    const {faults} = await servers.ask({kind: 'PROFILEZ', options, select: toServerSelection(flags)}, (answer) => {
       const written = writeProfile(answer, args.profile, args.dir)
       if ('problem' in written) {
         broken.push(written)

@@ -5,7 +5,7 @@ import {
   activityFlags,
   largestFirst,
   NO_TRAFFIC,
-  type Orders,
+  type WatchOrders,
   Poller,
   renderActivity,
   type Sample,
@@ -63,7 +63,7 @@ function rowOf(id: string, samples: Sample<Map<string, Account>>[]) {
 type Row = ReturnType<typeof rowOf>
 type Round = {time: string; accounts: Row[]; missing: Fault[]}
 
-const ORDERS: Orders<Row> = {
+const ORDERS: WatchOrders<Row> = {
   conns: ['Connections', (row) => row.conns],
   recvb: ['Received Bytes', (row) => row.received.bytes],
   recvm: ['Received Messages', (row) => row.received.msgs],

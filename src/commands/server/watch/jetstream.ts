@@ -4,7 +4,7 @@ import {type Columns, sum} from '../../../lib/server/report.ts'
 import {
   activityFlags,
   largestFirst,
-  type Orders,
+  type WatchOrders,
   Poller,
   renderActivity,
   WatchCommand,
@@ -40,7 +40,7 @@ type Round = {
   missing: Fault[]
 }
 
-const ORDERS: Orders<Row> = {
+const ORDERS: WatchOrders<Row> = {
   api: ['API Requests', (row) => row.api.total],
   assets: ['HA Assets', (row) => row.ha_assets],
   file: ['File Storage', (row) => row.storage],

@@ -5,7 +5,7 @@ import {
   activityFlags,
   largestFirst,
   NO_TRAFFIC,
-  type Orders,
+  type WatchOrders,
   Poller,
   renderActivity,
   type Sample,
@@ -42,7 +42,7 @@ type Round = {
   missing: Fault[]
 }
 
-const ORDERS: Orders<Row> = {
+const ORDERS: WatchOrders<Row> = {
   conns: ['Connections', (row) => row.connections],
   cpu: ['CPU', (row) => row.cpu],
   gway: ['Gateways', (row) => row.gateways],

@@ -2,7 +2,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {shellWord} from '../../../lib/connection/context/context.ts'
 import {CliError, NotFoundError, UsageError} from '../../../lib/errors.ts'
 import {Args, confirmation, override, yes} from '../../../lib/flags.ts'
-import {peersOf} from '../../../lib/jetstream/cluster-info.ts'
+import {listPeers} from '../../../lib/jetstream/cluster-info.ts'
 import type {LossPlan} from '../../../lib/jetstream/loss/announcement.ts'
 import {forecastRemovedReplica} from '../../../lib/jetstream/loss/replicas.ts'
 import {removeReplica} from '../../../lib/jetstream/loss/requests.ts'
@@ -70,7 +70,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
 
   private async peers(stream: string): Promise<string[]> {
     const {cluster} = await streamInfo(await this.jetstream(), stream)
-    const peers = peersOf(cluster)
+    const peers = listPeers(cluster)
     if (!cluster?.name || !cluster.leader) throw new CliError(`stream "${stream}" is not clustered`)
     return [cluster.leader, ...peers.map(({name}) => name)]
   }

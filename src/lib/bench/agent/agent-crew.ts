@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../errors.ts'
 import {largest} from '../../integers.ts'
 import {machineClock} from '../clock.ts'
-import {type Crew, type CrewEvents, type CrewOptions, type CrewReport, RemoteCrew} from '../crew.ts'
+import {type ClientGroup, type GroupEvents, type GroupOptions, type GroupReport, RemoteGroup} from '../crew.ts'
 import type {RunTime} from '../plan.ts'
 import type {AgentFacts, Environment} from '../result.ts'
 import type {RunOrder} from '../shares.ts'
@@ -10,7 +10,7 @@ import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
 
 const ROUND_TRIPS = 10
 
-export type AgentEvents = CrewEvents & {lost(agent: AgentFacts): void}
+export type AgentEvents = GroupEvents & {lost(agent: AgentFacts): void}
 
 type AcceptedAgent = {id: string; host: string; environment: Environment}
 
@@ -18,7 +18,7 @@ type AgentCrewOptions = {connection: NatsConnection; events: AgentEvents; signal
 
 const ANSWERS = ['ready', 'armed', 'clock', 'report', 'closed', 'warn', 'failed', 'published']
 
-export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
+export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   readonly agent: AgentFacts
   lead = 0
   private readonly lost: AgentEvents['lost']
@@ -28,7 +28,7 @@ export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
   private shift = 0
   private isStopped = false
 
-  private constructor(job: string, agent: AcceptedAgent, crewOptions: CrewOptions, options: AgentCrewOptions) {
+  private constructor(job: string, agent: AcceptedAgent, crewOptions: GroupOptions, options: AgentCrewOptions) {
     const {host, id, environment} = agent
     const {members, counters} = crewOptions
     const {connection, events} = options
@@ -47,8 +47,8 @@ export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
    *
    * @throws CliError if the agent fails or is lost; the reason of the signal
    */
-  static async start(job: string, agent: AcceptedAgent, crewOptions: CrewOptions, options: AgentCrewOptions) {
-    const crew = new AgentCrew(job, agent, crewOptions, options)
+  static async start(job: string, agent: AcceptedAgent, crewOptions: GroupOptions, options: AgentCrewOptions) {
+    const crew = new AgentGroup(job, agent, crewOptions, options)
     const {signal} = options
     const interrupt = () => crew.fail(signal.reason)
     signal.addEventListener('abort', interrupt)
@@ -112,7 +112,7 @@ export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
     }
   }
 
-  async arm({number}: RunOrder): Promise<void> {
+  async prepare({number}: RunOrder): Promise<void> {
     this.isStopped = false
     await this.unlessLost(async () => {
       await this.synchronize()
@@ -138,8 +138,8 @@ export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
     return estimate(rounds)
   }
 
-  async run({start}: RunTime): Promise<CrewReport> {
-    const answer = await this.unlessLost(() => this.ask<{report: CrewReport}>('report', {say: 'run', start}))
+  async run({start}: RunTime): Promise<GroupReport> {
+    const answer = await this.unlessLost(() => this.ask<{report: GroupReport}>('report', {say: 'run', start}))
     if (!answer) return {clients: [], load: {utilization: 0, delay_p99: 0}}
     // Clocks drift during a run, which adds to the uncertainty.
     if (!this.isStopped)
@@ -151,7 +151,7 @@ export class AgentCrew extends RemoteCrew<ToAgent> implements Crew {
     return answer.report
   }
 
-  conclude(published: Map<number, number>): void {
+  reportPublished(published: Map<number, number>): void {
     this.send({say: 'conclude', published: [...published]})
   }
 

@@ -3,10 +3,10 @@ import {describeError} from '../../errors.ts'
 import {toJson} from '../../json.ts'
 import {counted, number} from '../../output/human.ts'
 import {announce, Endpoint, SERVICE_GROUP, serviceError} from '../../service/service.ts'
-import {environmentOf} from '../result.ts'
+import {describeEnvironment} from '../result.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
-import {Job, type JobOptions} from './job.ts'
-import {type Load, loadOf, refusal} from './limits.ts'
+import {AgentJob, type JobOptions} from './job.ts'
+import {type AgentLoad, estimateLoad, refusal} from './limits.ts'
 import {type Offer, PROTOCOL, Refusal, readOffer} from './offer.ts'
 
 type EventDetails = {
@@ -32,7 +32,7 @@ type AgentOptions = JobOptions & {
 export class Agent {
   readonly id = nuid.next()
   private readonly options: AgentOptions
-  private readonly jobs = new Map<Job, Load>()
+  private readonly jobs = new Map<AgentJob, AgentLoad>()
   private coordinator: string | undefined
   private readonly endpoint: Endpoint
   private readonly leaveService: () => Promise<void>
@@ -77,7 +77,7 @@ export class Agent {
       const offer = await readOffer(request.string(), version)
       coordinator = offer.host
       this.accept(offer)
-      request.respond(toJson(environmentOf(version, 0)))
+      request.respond(toJson(describeEnvironment(version, 0)))
     } catch (error) {
       reason = describeError(error).message
       const code = error instanceof Refusal ? error.code : 500
@@ -96,8 +96,8 @@ export class Agent {
       throw new Refusal(409, 'it is running another benchmark')
     const reason = refusal(plan, clients, limits, [...this.jobs.values()])
     if (reason) throw new Refusal(403, reason)
-    const accepted = new Job(offer, this.id, this.options)
-    this.jobs.set(accepted, loadOf(plan, clients))
+    const accepted = new AgentJob(offer, this.id, this.options)
+    this.jobs.set(accepted, estimateLoad(plan, clients))
     this.coordinator = coordinator
     const {kind, subject, stream, bucket} = plan
     const where = subject ?? stream?.name ?? bucket?.name

@@ -6,9 +6,9 @@ import {counted, goDuration} from '../../output/human.ts'
 import {quote} from '../../secrets.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {sleep} from '../clock.ts'
-import {type Crew, type CrewOptions, startAll} from '../crew.ts'
+import {type ClientGroup, type GroupOptions, startAll} from '../crew.ts'
 import type {Environment} from '../result.ts'
-import {AgentCrew, type AgentEvents} from './agent-crew.ts'
+import {AgentGroup, type AgentEvents} from './agent-crew.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
 import {type Offer, PROTOCOL, release} from './offer.ts'
 
@@ -82,7 +82,7 @@ export class Agents {
    * @param words the flags and the subject
    * @throws CliError if an agent refuses (4, 8), cannot connect, or is lost (9)
    */
-  async start(words: string[], crewOptions: CrewOptions, events: AgentEvents): Promise<Crew[]> {
+  async start(words: string[], crewOptions: GroupOptions, events: AgentEvents): Promise<ClientGroup[]> {
     const {connection, signal, clients} = this
     const {members} = crewOptions
     const agents = await this.find()
@@ -96,7 +96,7 @@ export class Agents {
       working.map(async ({agent, part}) => {
         const job = nuid.next()
         const environment = await this.offer(agent, job, words, part)
-        return AgentCrew.start(job, {...agent, environment}, part, {connection, events, signal})
+        return AgentGroup.start(job, {...agent, environment}, part, {connection, events, signal})
       }),
     )
   }
@@ -163,7 +163,7 @@ export class Agents {
     })
   }
 
-  private async offer({id, host}: FoundAgent, job: string, words: string[], part: CrewOptions): Promise<Environment> {
+  private async offer({id, host}: FoundAgent, job: string, words: string[], part: GroupOptions): Promise<Environment> {
     const {connection, coordinator, timeout, version} = this
     const {plan, payload, members} = part
     const offer: Offer = {

@@ -2,8 +2,8 @@ import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {type Described, describeError, ExitCode} from '../../errors.ts'
 import {parseJson, toJson} from '../../json.ts'
 import {goDuration} from '../../output/human.ts'
-import type {CrewReport, EventMessage} from '../crew.ts'
-import type {Facts} from '../workload/workload.ts'
+import type {GroupReport, EventMessage} from '../crew.ts'
+import type {WorkloadFacts} from '../workload/workload.ts'
 
 const BEAT_MS = 500
 /** After this many own heartbeats without a message, a side asks the server whether the other side is connected. */
@@ -168,7 +168,7 @@ export type AgentState = {
 
 export type ToAgent =
   /** Connects the clients. `payload` is the file of --payload in base64. */
-  | {say: 'gather'; id: string; facts: Facts; payload?: string}
+  | {say: 'gather'; id: string; facts: WorkloadFacts; payload?: string}
   | {say: 'clock'}
   /** Prepares a run. `shift` is how far the coordinator's clock is ahead. */
   | {say: 'arm'; number: number; shift: number}
@@ -188,6 +188,6 @@ export type FromAgent =
   /** Messages per client, ordered by client. */
   | {say: 'progress'; messages: number[]}
   /** `late` is how long after the start the agent received the command, in milliseconds; 0 if it was in time. */
-  | {say: 'report'; report: CrewReport; late: number}
+  | {say: 'report'; report: GroupReport; late: number}
   | {say: 'leaving'; why: string}
   | {say: 'closed'}

@@ -2,40 +2,40 @@ import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import type {Settings} from '../../connection/settings.ts'
 import {describeError} from '../../errors.ts'
 import {machineClock, sleep} from '../clock.ts'
-import {armAll, type Crew, type CrewOptions, sendEvents, worstLoad} from '../crew.ts'
-import {durationOf, rolesOf} from '../shares.ts'
+import {prepareAll, type ClientGroup, type GroupOptions, sendEvents, worstLoad} from '../crew.ts'
+import {getRunDuration, assignRoles} from '../shares.ts'
 import {sharedCounters} from '../tally.ts'
 import {startHere} from '../threads.ts'
 import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
-import {checkStream, type Limits} from './limits.ts'
+import {checkStream, type AgentLimits} from './limits.ts'
 import {checkFacts, type Offer} from './offer.ts'
 
 const PROGRESS_MS = 100
 /** Maximum time for clients to stop; they normally need less. */
 const STOP_MS = 5000
 
-export type JobOptions = {control: NatsConnection; settings: Settings; limits: Limits; warn(text: string): void}
+export type JobOptions = {control: NatsConnection; settings: Settings; limits: AgentLimits; warn(text: string): void}
 
 /** The end of a job. `why` is missing if the coordinator closed the job; `messages` counts those of finished runs. */
 export type JobEnd = {why?: string; messages: number}
 
 /** An agent's part in one benchmark, which the coordinator controls. */
-export class Job {
+export class AgentJob {
   readonly ended = deferred<JobEnd>()
   private readonly options: JobOptions
   private readonly channel: Channel
   /** The size of the file of --payload. */
   private readonly payloadSize: number | undefined
-  private readonly crewOptions: CrewOptions
-  private starting: Promise<Crew[]> | undefined
-  private crews: Crew[] = []
+  private readonly crewOptions: GroupOptions
+  private starting: Promise<ClientGroup[]> | undefined
+  private crews: ClientGroup[] = []
   private armed: {number: number; shift: number} | undefined
   private running: Promise<void> | undefined
   private messages = 0
   private isEnding = false
 
   constructor({job, plan, payload, clients}: Offer, agent: string, options: JobOptions) {
-    const roles = rolesOf(plan)
+    const roles = assignRoles(plan)
     this.payloadSize = payload
     this.options = options
     this.crewOptions = {
@@ -85,7 +85,7 @@ export class Job {
         break
       case 'conclude': {
         const published = message.published.map(([client, count]) => [Number(client), Number(count)] as const)
-        for (const crew of crews) crew.conclude(new Map(published))
+        for (const crew of crews) crew.reportPublished(new Map(published))
         break
       }
       case 'stop':
@@ -118,7 +118,7 @@ export class Job {
     )
   }
 
-  private async connect(): Promise<Crew[]> {
+  private async connect(): Promise<ClientGroup[]> {
     const {crewOptions, options} = this
     await checkStream(crewOptions.plan, options.limits, options.settings)
     const events = sendEvents((message) => this.send(message))
@@ -138,7 +138,7 @@ export class Job {
     const {repeat} = crewOptions.plan
     const isValid = Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
     if (crews.length === 0 || this.running || !isValid) throw new Error('a run was ordered at the wrong time')
-    await armAll(crews, crewOptions, number, shift)
+    await prepareAll(crews, crewOptions, number, shift)
     this.armed = {number, shift}
     this.send({say: 'armed'})
   }
@@ -154,7 +154,7 @@ export class Job {
     const sendProgress = () => this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
     const timer = setInterval(sendProgress, PROGRESS_MS)
     try {
-      const time = {start, duration: durationOf(plan, number)}
+      const time = {start, duration: getRunDuration(plan, number)}
       const reports = await Promise.all(crews.map((crew) => crew.run(time)))
       const clients = reports.flatMap((report) => report.clients)
       if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)

@@ -5,10 +5,10 @@ import {covers} from '../../message/subject.ts'
 import {number} from '../../output/human.ts'
 import {BenchClient} from '../client.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import type {Role} from '../plan.ts'
-import {rolesOf, sharesOf} from '../shares.ts'
+import type {ClientRole} from '../plan.ts'
+import {assignRoles, assignShares} from '../shares.ts'
 
-export type Limits = {
+export type AgentLimits = {
   clients?: number
   /** Messages per second over all clients. */
   rate?: number
@@ -16,23 +16,23 @@ export type Limits = {
 }
 
 /** The load of a job, which counts towards the limits. */
-export type Load = {clients: number; rate: number}
+export type AgentLoad = {clients: number; rate: number}
 
-const SENDING: Role[] = ['publisher', 'requester', 'getter', 'putter']
+const SENDING: ClientRole[] = ['publisher', 'requester', 'getter', 'putter']
 
 /** The load of some clients of a benchmark. Without --rate, the rate of senders is infinite. */
-export function loadOf(plan: BenchmarkPlan, clients: number[]): Load {
-  const roles = rolesOf(plan)
-  const shares = sharesOf(plan, roles)
+export function estimateLoad(plan: BenchmarkPlan, clients: number[]): AgentLoad {
+  const roles = assignRoles(plan)
+  const shares = assignShares(plan, roles)
   const sending = clients.filter((client) => SENDING.includes(roles[client]!))
   const rate = sending.reduce((sum, client) => sum + (shares[client]!.rate ?? Infinity), 0)
   return {clients: clients.length, rate}
 }
 
 /** Returns the reason if a job would exceed the limits. @param others the current jobs */
-export function refusal(plan: BenchmarkPlan, clients: number[], limits: Limits, others: Load[]): string | undefined {
-  const load = loadOf(plan, clients)
-  const total = (what: keyof Load) => others.reduce((sum, other) => sum + other[what], load[what])
+export function refusal(plan: BenchmarkPlan, clients: number[], limits: AgentLimits, others: AgentLoad[]): string | undefined {
+  const load = estimateLoad(plan, clients)
+  const total = (what: keyof AgentLoad) => others.reduce((sum, other) => sum + other[what], load[what])
   if (limits.clients !== undefined && total('clients') > limits.clients)
     return `its --max-clients is ${number(limits.clients)}, but ${number(total('clients'))} are requested`
   if (limits.rate !== undefined && load.rate > 0 && total('rate') > limits.rate) {
@@ -42,7 +42,7 @@ export function refusal(plan: BenchmarkPlan, clients: number[], limits: Limits, 
   return forbidden(subjectsOf(plan), limits)
 }
 
-function forbidden(subjects: string[], {subjects: allowed}: Limits): string | undefined {
+function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string | undefined {
   const outside = allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
   return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
 }
@@ -61,7 +61,7 @@ function subjectsOf(plan: BenchmarkPlan): string[] {
  * @param settings for connecting to the measured servers
  * @throws CliError (4) if a subject is not allowed
  */
-export async function checkStream(plan: BenchmarkPlan, limits: Limits, settings: Settings): Promise<void> {
+export async function checkStream(plan: BenchmarkPlan, limits: AgentLimits, settings: Settings): Promise<void> {
   const {stream, subject} = plan
   if (!limits.subjects || !stream || subject !== undefined) return
   const client = await BenchClient.open(settings, () => {})

@@ -4,11 +4,11 @@ import type {ConsumerConfig} from '../../jetstream/consumers.ts'
 import {isName} from '../../jetstream/name.ts'
 import {toJson} from '../../json.ts'
 import {MAX_PAYLOAD} from '../flags.ts'
-import {type BenchmarkPlan, type Kind, kinds} from '../kinds/index.ts'
-import {planOf} from '../plan-of.ts'
-import {rolesOf} from '../shares.ts'
+import {type BenchmarkPlan, type BenchKindName, kinds} from '../kinds/index.ts'
+import {createPlan} from '../plan-of.ts'
+import {assignRoles} from '../shares.ts'
 import {readWords} from '../words.ts'
-import type {Facts} from '../workload/workload.ts'
+import type {WorkloadFacts} from '../workload/workload.ts'
 
 /**
  * Only versions with the same protocol work together: increase it when the messages between them change (channel.ts).
@@ -25,7 +25,7 @@ export type Offer = {
   /** A nuid, the same for all jobs of a plan file. */
   coordinator: string
   host: string
-  kind: Kind
+  kind: BenchKindName
   /** The flags and the subject (words.ts). */
   words: string[]
   /** The size of the file of --payload. */
@@ -80,7 +80,7 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
   if (!isValid) throw invalidOffer()
   if (!Object.hasOwn(kinds, String(kind))) throw otherVersion(offer, version)
   try {
-    const plan = planOf(kind!, await readWords(kind!, words!), payload)
+    const plan = createPlan(kind!, await readWords(kind!, words!), payload)
     if (toJson(plan) !== toJson(offer.plan)) throw otherVersion(offer, version)
     if (plan.size > MAX_PAYLOAD) throw new Refusal(400, `--size must be at most ${MAX_PAYLOAD} bytes`)
     if (plan.bucket && !isText(plan.bucket.name)) throw new Refusal(400, 'the bucket name is too long')
@@ -107,7 +107,7 @@ function otherVersion({version = FIRST_VERSION, protocol}: Partial<Offer>, own: 
 }
 
 function checkClients(plan: BenchmarkPlan, clients: unknown): number[] {
-  const all = rolesOf(plan).length
+  const all = assignRoles(plan).length
   const isValid = Array.isArray(clients) && clients.length > 0 && clients.every((client) => isWhole(client, all - 1))
   if (!isValid || new Set(clients).size < clients.length) throw new Refusal(400, 'the clients do not match the plan')
   return clients
@@ -118,7 +118,7 @@ const isCount = (value: unknown) => isWhole(value)
 const isObject = (value: unknown) => typeof value === 'object' && value !== null && !Array.isArray(value)
 const isConsumer = (value: unknown) => isObject(value) && isName(String((value as ConsumerConfig).name ?? ''))
 
-const FACTS: {[fact in keyof Facts]-?: (value: unknown) => boolean} = {
+const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
   available: isCount,
   first: isCount,
   last: isCount,
@@ -131,11 +131,11 @@ const FACTS: {[fact in keyof Facts]-?: (value: unknown) => boolean} = {
 }
 
 /** Checks what the coordinator has found out about the stream or bucket. @throws UsageError */
-export function checkFacts(kind: Kind, facts: unknown): Facts {
+export function checkFacts(kind: BenchKindName, facts: unknown): WorkloadFacts {
   if (!isObject(facts)) throw new UsageError('the facts are missing')
   const given = facts as {[fact: string]: unknown}
   for (const [fact, isValid] of Object.entries(FACTS)) {
-    const isUsed = fact in given || kinds[kind].facts?.includes(fact as keyof Facts)
+    const isUsed = fact in given || kinds[kind].facts?.includes(fact as keyof WorkloadFacts)
     if (isUsed && !isValid(given[fact])) throw new UsageError(`the facts are invalid: ${fact}`)
   }
   return given

@@ -2,9 +2,9 @@ import {UsageError} from '../../errors.ts'
 import type {Integer} from '../../integers.ts'
 import {quote} from '../../secrets.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../units.ts'
-import {amountOf, FIGURES, type FigureName, figure, figureOf, type Unit} from '../report/figures.ts'
+import {formatAmount, FIGURES, type FigureName, figure, summarizeFigure, type FigureUnit} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
-import type {Group} from './compare.ts'
+import type {ResultGroup} from './compare.ts'
 
 const OPERATORS = {
   '>=': (a: number, b: number) => a >= b,
@@ -25,7 +25,7 @@ const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
   value === undefined || value < 0 ? undefined : Number(value) * factor
 
 /** Reads the value of an assertion, in the unit of the figures. */
-const READERS: Record<Unit, {wanted: string; read: (text: string) => number | undefined}> = {
+const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
   rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
   count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
   byte_rate: {wanted: 'a size, for example 100MiB', read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text)},
@@ -67,8 +67,8 @@ export function check(
   result: BenchmarkResult,
   first: BenchmarkResult,
 ): Finding {
-  const found = figureOf(result, name)?.value
-  const base = relative ? figureOf(first, name)?.value : undefined
+  const found = summarizeFigure(result, name)?.value
+  const base = relative ? summarizeFigure(first, name)?.value : undefined
   if (found === undefined || (relative && base === undefined)) return {assertion: text, held: false, found}
   const wanted = base === undefined ? value : value * base
   const ratio = base ? found / base : undefined
@@ -78,11 +78,11 @@ export function check(
 /** Describes a finding: `rate >= 0.95x: 920,000 msgs/sec (0.920x)` */
 export function explain({assertion, found, ratio}: Finding, name: FigureName): string {
   if (found === undefined) return `${assertion}: ${name} was not measured`
-  return `${assertion}: ${amountOf(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
+  return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
 }
 
 /** Checks all assertions for all results. Ratios are not checked for the first result. */
-export const checkAll = (groups: Group[], assertions: Assertion[]): (Finding & {label: string; text: string})[] =>
+export const checkAll = (groups: ResultGroup[], assertions: Assertion[]): (Finding & {label: string; text: string})[] =>
   groups.flatMap(({title, entries}) =>
     assertions.flatMap((assertion) =>
       (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {

@@ -4,12 +4,12 @@ import {bytes, number} from '../../output/human.ts'
 import {renderTable} from '../../output/table.ts'
 import {planFacts} from '../plan.ts'
 import {
-  amountOf,
+  formatAmount,
   FIGURES,
   type Figure,
   type FigureName,
   figure,
-  figureOf,
+  summarizeFigure,
   type LabelledResult,
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
@@ -17,14 +17,14 @@ import type {Read} from './read.ts'
 
 type Entry = Read & {label: string}
 /** Results that are compared with the first one. */
-export type Group = {title: string; entries: Entry[]}
+export type ResultGroup = {title: string; entries: Entry[]}
 
 /**
  * Groups the results of each file. Files with one result each are compared with the first file. Files with several
  * results, from plans, are compared by name. The results of a single file are compared with the first one of their
  * kind.
  */
-export function groupResults(files: Read[][]): Group[] {
+export function groupResults(files: Read[][]): ResultGroup[] {
   const isSingle = files.length === 1
   if (!isSingle && files.every((results) => results.length === 1)) {
     const all = files.flat()
@@ -57,7 +57,7 @@ function labelled(reads: Read[], withinFile: boolean): Entry[] {
   return reads.map((read) => ({...read, label: unique((withinFile && read.result.name) || read.file)}))
 }
 
-export const forReport = (groups: Group[], isSingle: boolean): LabelledResult[] =>
+export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledResult[] =>
   groups.flatMap(({title, entries}) =>
     entries.map(({label, result}) => ({
       label: groups.length > 1 && !isSingle ? `${title}, ${label}` : label,
@@ -69,7 +69,7 @@ export const forReport = (groups: Group[], isSingle: boolean): LabelledResult[] 
 const IGNORED_FIELDS = new Set(['subject', 'stream', 'consumer', 'bucket', 'repeat', 'purge', 'kind'])
 
 /** Reasons to doubt a comparison: different plans, servers or machines, and the warnings of each result. */
-export function warningsOf({entries}: Group, withinFile: boolean): string[] {
+export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
   const [first, ...others] = entries
   const own = entries.flatMap(({label, result: {incomplete, warnings, agents}}) =>
     [
@@ -142,8 +142,8 @@ type Difference = {first: number; value: number; ratio?: number; verdict: Verdic
 const COMPARED = ['rate', 'p50', 'p99', 'p999', 'lost', 'errors'] as const satisfies FigureName[]
 
 /** Returns undefined if one of the results does not have the figure. */
-export function differenceOf(first: BenchmarkResult, other: BenchmarkResult, name: FigureName): Difference | undefined {
-  const [before, after] = [figureOf(first, name), figureOf(other, name)]
+export function computeDifference(first: BenchmarkResult, other: BenchmarkResult, name: FigureName): Difference | undefined {
+  const [before, after] = [summarizeFigure(first, name), summarizeFigure(other, name)]
   if (!before || !after) return undefined
   return {
     first: before.value,
@@ -167,7 +167,7 @@ function verdictOf(name: FigureName, before: Figure, after: Figure): Verdict {
 }
 
 /** A comparison for --json: the figures of each result, and their differences from the first one. */
-export const comparisonOf = (groups: Group[]) =>
+export const toComparisonJson = (groups: ResultGroup[]) =>
   groups.map(({title, entries}) => ({
     title,
     results: entries.map(({label, file, result}, i) => ({
@@ -177,25 +177,25 @@ export const comparisonOf = (groups: Group[]) =>
       name: result.name,
       kind: result.plan.kind,
       runs: result.runs.length,
-      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => figureOf(result, name)?.value),
-      differences: i === 0 ? undefined : byName(COMPARED, (name) => differenceOf(entries[0]!.result, result, name)),
+      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => summarizeFigure(result, name)?.value),
+      differences: i === 0 ? undefined : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
     })),
   }))
 
 const byName = <T>(names: FigureName[], of: (name: FigureName) => T | undefined): {[name in FigureName]?: T} =>
   Object.fromEntries(names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined))
 
-export function renderGroup({title, entries}: Group): Text {
+export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries
-  const figures = COMPARED.filter((name) => entries.some(({result}) => figureOf(result, name)))
+  const figures = COMPARED.filter((name) => entries.some(({result}) => summarizeFigure(result, name)))
   const head = ['Figure', first!.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
-  const cell = (name: FigureName, {result}: Entry) => amountOf(name, figureOf(result, name)?.value)
+  const cell = (name: FigureName, {result}: Entry) => formatAmount(name, summarizeFigure(result, name)?.value)
   const rows = figures.map((name) => [
     name === 'rate' ? 'Rate' : figure(name).head,
     cell(name, first!),
     ...others.flatMap((entry) => [
       cell(name, entry),
-      renderDifference(differenceOf(first!.result, entry.result, name)),
+      renderDifference(computeDifference(first!.result, entry.result, name)),
     ]),
   ])
   const runs = entries.map(({result}) => result.runs.length)

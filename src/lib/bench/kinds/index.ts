@@ -43,11 +43,11 @@ const all = {
 }
 
 /** The name of a kind is its command: `bench js pub async`. */
-export type Kind = keyof typeof all
+export type BenchKindName = keyof typeof all
 
-export const kinds: {[kind in Kind]: BenchmarkKind} = all
+export const kinds: {[kind in BenchKindName]: BenchmarkKind} = all
 
-export const KINDS = Object.keys(all) as Kind[]
+export const KINDS = Object.keys(all) as BenchKindName[]
 
 /** A benchmark as JSON, from flags or a plan file. */
-export type BenchmarkPlan = {kind: Kind} & BenchmarkSettings
+export type BenchmarkPlan = {kind: BenchKindName} & BenchmarkSettings

@@ -1,13 +1,13 @@
-import {batch, consumer, expectedSize, flagsOf, readStream, sleep} from '../flags.ts'
+import {batch, consumer, expectedSize, createBenchFlags, readStream, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {batchOf, consumerOf, streamOf} from './settings.ts'
+import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
 export const jsFetch: BenchmarkKind = {
   title: 'JetStream durable consumer (fetch)',
   clients: {role: 'consumer', share: 'pool', latencyOf: 'fetch'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is that of a whole fetch.`,
   args: {},
-  flags: flagsOf(
+  flags: createBenchFlags(
     {
       ...readStream,
       ...consumer,
@@ -19,9 +19,9 @@ export const jsFetch: BenchmarkKind = {
   ),
   receives: true,
   settings: (options) => ({
-    stream: streamOf(options),
-    consumer: consumerOf(options),
-    batch: batchOf(options),
+    stream: planStream(options),
+    consumer: planConsumer(options),
+    batch: getBatchSize(options),
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
   facts: ['consumer'],

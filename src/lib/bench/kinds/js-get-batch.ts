@@ -1,14 +1,14 @@
 import {duration, text} from '../../flags.ts'
-import {batch, expectedSize, flagsOf, stream} from '../flags.ts'
+import {batch, expectedSize, createBenchFlags, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {batchOf, filterOf, streamOf} from './settings.ts'
+import {getBatchSize, planFilter, planStream} from './settings.ts'
 
 export const jsGetBatch: BenchmarkKind = {
   title: 'JetStream batched direct getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'batch get'},
   timed: `${FROM_START} the last message. The latency is that of a request for a batch.`,
   args: {},
-  flags: flagsOf(
+  flags: createBenchFlags(
     {
       ...stream,
       filter: text('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
@@ -20,9 +20,9 @@ export const jsGetBatch: BenchmarkKind = {
   ),
   receives: true,
   settings: (options) => ({
-    stream: streamOf(options),
-    consumer: {filter: filterOf(options)},
-    batch: batchOf(options),
+    stream: planStream(options),
+    consumer: {filter: planFilter(options)},
+    batch: getBatchSize(options),
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],

@@ -1,15 +1,15 @@
-import {expectedSize, flagsOf, sleep, stream} from '../flags.ts'
+import {expectedSize, createBenchFlags, sleep, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {streamOf} from './settings.ts'
+import {planStream} from './settings.ts'
 
 export const jsGetSync: BenchmarkKind = {
   title: 'JetStream synchronous getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last message. The latency is that of a request for one message.`,
   args: {},
-  flags: flagsOf({...stream, ...sleep, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags({...stream, ...sleep, ...expectedSize}, {size: undefined}),
   receives: true,
-  settings: (options) => ({stream: streamOf(options)}),
+  settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],
   workload: async (options) => (await import('../workload/get.ts')).getOneByOne(options),

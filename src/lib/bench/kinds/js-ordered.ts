@@ -1,13 +1,13 @@
-import {batch, expectedSize, filter, flagsOf, readStream, sleep} from '../flags.ts'
+import {batch, expectedSize, filter, createBenchFlags, readStream, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {filterOf, streamOf} from './settings.ts'
+import {planFilter, planStream} from './settings.ts'
 
 export const jsOrdered: BenchmarkKind = {
   title: 'JetStream ordered ephemeral consumer',
   clients: {role: 'consumer', share: 'each'},
   timed: `${FROM_START} the last message.`,
   args: {},
-  flags: flagsOf(
+  flags: createBenchFlags(
     {
       ...readStream,
       ...filter,
@@ -19,8 +19,8 @@ export const jsOrdered: BenchmarkKind = {
   ),
   receives: true,
   settings: (options) => ({
-    stream: streamOf(options),
-    consumer: {filter: filterOf(options)},
+    stream: planStream(options),
+    consumer: {filter: planFilter(options)},
     batch: options.batch,
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpReading(context),

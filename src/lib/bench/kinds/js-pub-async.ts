@@ -1,14 +1,14 @@
-import {batch, flagsOf, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {batchOf, streamOf} from './settings.ts'
+import {getBatchSize, planStream} from './settings.ts'
 
 export const jsPubAsync: BenchmarkKind = {
   title: 'JetStream asynchronous publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: flagsOf({...publishToStream, ...batch('Maximum unacknowledged messages of a client')}),
-  settings: (options) => ({stream: streamOf(options), batch: batchOf(options)}),
+  flags: createBenchFlags({...publishToStream, ...batch('Maximum unacknowledged messages of a client')}),
+  settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) =>
     (await import('../workload/js-publish.ts')).publishToStream(options, options.plan.batch!),

@@ -1,14 +1,14 @@
-import {batch, flagsOf, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {batchOf, streamOf} from './settings.ts'
+import {getBatchSize, planStream} from './settings.ts'
 
 export const jsPubAtomic: BenchmarkKind = {
   title: 'JetStream atomic batch publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'atomic batch'},
   timed: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: flagsOf({...publishToStream, ...batch('Messages per batch')}),
-  settings: (options) => ({stream: streamOf(options), batch: batchOf(options)}),
+  flags: createBenchFlags({...publishToStream, ...batch('Messages per batch')}),
+  settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'atomic'),
   workload: async (options) => (await import('../workload/js-publish.ts')).publishAtomic(options),
 }

@@ -1,20 +1,20 @@
-import {batch, flagsOf, number, publishToStream, subjectArg} from '../flags.ts'
+import {batch, createBenchFlags, number, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {batchOf, streamOf} from './settings.ts'
+import {getBatchSize, planStream} from './settings.ts'
 
 export const jsPubFast: BenchmarkKind = {
   title: 'JetStream fast batch publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledgement'},
   timed: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: flagsOf({
+  flags: createBenchFlags({
     ...publishToStream,
     ...batch('Maximum messages between two acknowledgements'),
     'max-outstanding-acks': number('a number', 'Maximum outstanding acknowledgements; a higher value is faster', 1000),
   }),
   settings: (options) => ({
-    stream: streamOf(options),
-    batch: batchOf(options),
+    stream: planStream(options),
+    batch: getBatchSize(options),
     outstandingAcks: options['max-outstanding-acks'] ?? 1,
   }),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'fast'),

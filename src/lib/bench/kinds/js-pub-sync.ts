@@ -1,14 +1,14 @@
-import {flagsOf, publishToStream, subjectArg} from '../flags.ts'
+import {createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {streamOf} from './settings.ts'
+import {planStream} from './settings.ts'
 
 export const jsPubSync: BenchmarkKind = {
   title: 'JetStream synchronous publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: flagsOf(publishToStream),
-  settings: (options) => ({stream: streamOf(options)}),
+  flags: createBenchFlags(publishToStream),
+  settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) => (await import('../workload/js-publish.ts')).publishToStream(options, 1),
 }

@@ -1,10 +1,10 @@
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../flags.ts'
-import type {BenchmarkSettings, Role} from '../plan.ts'
-import type {Facts, Setup, SetupContext, Workload, WorkloadOptions} from '../workload/workload.ts'
+import type {BenchmarkSettings, ClientRole} from '../plan.ts'
+import type {WorkloadFacts, WorkloadSetup, SetupContext, Workload, WorkloadOptions} from '../workload/workload.ts'
 
 type Clients = {
-  role: Role
+  role: ClientRole
   /** Whether the clients split the messages, each handle all of them, or take them from a pool. */
   share: 'split' | 'each' | 'pool'
   /** What the latency measures. */
@@ -27,11 +27,11 @@ export type BenchmarkKind = {
   /** Settings that not all kinds have, and defaults that differ from those of other kinds. */
   settings?(options: BenchOptions): Partial<BenchmarkSettings>
   /** Prepares the stream or bucket, once for all clients. */
-  setUp?(context: SetupContext): Promise<Setup>
+  setUp?(context: SetupContext): Promise<WorkloadSetup>
   /** The subjects of the bucket. The `--subjects` of an agent must include them. */
   storedOn?(plan: BenchmarkSettings): string
   /** The facts that `setUp` collects for the workload. An agent checks that it receives all of them. */
-  facts?: (keyof Facts)[]
+  facts?: (keyof WorkloadFacts)[]
   /** Creates the work of one client. */
   workload(options: WorkloadOptions): Promise<Workload>
 

@@ -1,15 +1,15 @@
-import {expectedSize, flagsOf, keys, sleep} from '../flags.ts'
+import {expectedSize, createBenchFlags, keys, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {keysOf} from './settings.ts'
+import {planKvBucket} from './settings.ts'
 
 export const kvGet: BenchmarkKind = {
   title: 'JetStream KV getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last value. The latency is that of a request for one value.`,
   args: {},
-  flags: flagsOf({...keys, ...sleep, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags({...keys, ...sleep, ...expectedSize}, {size: undefined}),
   receives: true,
-  settings: (options) => ({bucket: keysOf(options)}),
+  settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),
   storedOn: ({bucket}) => `$KV.${bucket!.name}.>`,
   facts: ['direct', 'values'],

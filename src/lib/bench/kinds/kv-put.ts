@@ -1,15 +1,15 @@
-import {flagsOf, keys, messageSize, newKeys, sleep, throughput} from '../flags.ts'
+import {createBenchFlags, keys, messageSize, newKeys, sleep, throughput} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {keysOf, storageOf} from './settings.ts'
+import {planKvBucket, planStorage} from './settings.ts'
 
 export const kvPut: BenchmarkKind = {
   title: 'JetStream KV putter',
   clients: {role: 'putter', share: 'split', latencyOf: 'put'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
-  flags: flagsOf({...keys, ...newKeys, ...messageSize, ...throughput, ...sleep}),
+  flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleep}),
   settings: (options) => ({
-    bucket: {...keysOf(options), ...storageOf(options), history: options.history ?? 1, purge: options.purge},
+    bucket: {...planKvBucket(options), ...planStorage(options), history: options.history ?? 1, purge: options.purge},
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingKeys(context),
   storedOn: ({bucket}) => `$KV.${bucket!.name}.>`,

@@ -1,18 +1,18 @@
-import {flagsOf, objectSize, objects} from '../flags.ts'
+import {createBenchFlags, objectSize, objects} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {messagesOf, objectsOf} from './settings.ts'
+import {getMessageCount, planObjectStore} from './settings.ts'
 
 export const objectGet: BenchmarkKind = {
   title: 'JetStream object getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last byte of the last object, its digest verified. The latency is that of a whole object.`,
   args: {},
-  flags: flagsOf(
+  flags: createBenchFlags(
     {...objects, size: objectSize({summary: 'Expected size of an object; other sizes are reported'})},
     {size: undefined, msgs: '100', bucket: 'benchobjects'},
   ),
   receives: true,
-  settings: (options) => ({messages: messagesOf(options, 100), bucket: objectsOf(options)}),
+  settings: (options) => ({messages: getMessageCount(options, 100), bucket: planObjectStore(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket!.name}.>`,
   facts: ['direct', 'values'],

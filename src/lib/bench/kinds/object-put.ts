@@ -1,17 +1,17 @@
-import {flagsOf, newObjects, objects} from '../flags.ts'
+import {createBenchFlags, newObjects, objects} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
-import {messagesOf, objectsOf, storageOf} from './settings.ts'
+import {getMessageCount, planObjectStore, planStorage} from './settings.ts'
 
 export const objectPut: BenchmarkKind = {
   title: 'JetStream object putter',
   clients: {role: 'putter', share: 'split', latencyOf: 'put'},
   timed: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
   args: {},
-  flags: flagsOf({...objects, ...newObjects}, {msgs: '100', bucket: 'benchobjects', size: '1MiB'}),
+  flags: createBenchFlags({...objects, ...newObjects}, {msgs: '100', bucket: 'benchobjects', size: '1MiB'}),
   settings: (options) => ({
-    messages: messagesOf(options, 100),
+    messages: getMessageCount(options, 100),
     size: options.size ?? 1024 * 1024,
-    bucket: {...objectsOf(options), ...storageOf(options), chunkSize: options['chunk-size']},
+    bucket: {...planObjectStore(options), ...planStorage(options), chunkSize: options['chunk-size']},
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket!.name}.>`,

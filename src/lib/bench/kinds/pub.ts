@@ -1,4 +1,4 @@
-import {flagsOf, publish, subjectArg} from '../flags.ts'
+import {createBenchFlags, publish, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const pub: BenchmarkKind = {
@@ -6,7 +6,7 @@ export const pub: BenchmarkKind = {
   clients: {role: 'publisher', share: 'split', latencyOf: 'flush round trip'},
   timed: `${FROM_START} the PONG behind the last message: a message counts when the server has received it. The latency is that of a PING behind some blocks of messages (with a rate: from when the first of them was due) to its PONG.`,
   args: subjectArg('Subject to publish to'),
-  flags: flagsOf(publish),
+  flags: createBenchFlags(publish),
   setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/pubsub.ts')).publish(options),
 }

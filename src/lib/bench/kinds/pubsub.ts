@@ -1,4 +1,4 @@
-import {flagsOf, MAX_CLIENTS, number, publish, subjectArg} from '../flags.ts'
+import {createBenchFlags, MAX_CLIENTS, number, publish, subjectArg} from '../flags.ts'
 import {STAMP_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
@@ -8,7 +8,7 @@ export const pubsub: BenchmarkKind = {
   subscribers: {role: 'subscriber', share: 'each', latencyOf: 'delivery'},
   timed: `${FROM_START} the last message received. The latency is the time from publishing a message (with a rate: from when it was due) to its delivery.`,
   args: subjectArg('Subject to publish and subscribe to'),
-  flags: flagsOf({
+  flags: createBenchFlags({
     ...publish,
     subscribers: number('a number of subscribers', 'Number of subscribers; each expects all messages', MAX_CLIENTS),
   }),

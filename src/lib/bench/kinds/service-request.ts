@@ -1,4 +1,4 @@
-import {flagsOf, payload, sleep, subjectArg, throughput} from '../flags.ts'
+import {createBenchFlags, payload, sleep, subjectArg, throughput} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const serviceRequest: BenchmarkKind = {
@@ -6,6 +6,6 @@ export const serviceRequest: BenchmarkKind = {
   clients: {role: 'requester', share: 'split', latencyOf: 'request'},
   timed: `${FROM_START} the last reply. The latency is that of a request, from when it was sent (with a rate: from when it was due) to its reply.`,
   args: subjectArg('Subject of the requests'),
-  flags: flagsOf({...payload, ...throughput, ...sleep}),
+  flags: createBenchFlags({...payload, ...throughput, ...sleep}),
   workload: async (options) => (await import('../workload/latency.ts')).request(options),
 }

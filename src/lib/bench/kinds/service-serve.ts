@@ -1,4 +1,4 @@
-import {flagsOf, number, size, sleep, subjectArg} from '../flags.ts'
+import {createBenchFlags, number, size, sleep, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const serviceServe: BenchmarkKind = {
@@ -7,7 +7,7 @@ export const serviceServe: BenchmarkKind = {
   timed: 'from the first request that any client answers to the last.',
   args: subjectArg('Subject to answer on'),
   hasWildcards: true,
-  flags: flagsOf(
+  flags: createBenchFlags(
     {
       msgs: number('a number of requests', 'Stop after this many requests (default when interrupted)'),
       size: size({summary: 'Size of a reply'}),

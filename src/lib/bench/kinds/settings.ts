@@ -10,29 +10,29 @@ import {type BucketPlan, type ConsumerPlan, OWN_CONSUMER, type StreamPlan} from 
 const GIB = 1024 ** 3
 
 /** The number of messages. With --duration there is no default. */
-export const messagesOf = ({msgs, duration}: BenchOptions, byDefault: number): number | undefined =>
+export const getMessageCount = ({msgs, duration}: BenchOptions, byDefault: number): number | undefined =>
   msgs ?? (duration ? undefined : byDefault)
 
-export const batchOf = ({batch = 500}: BenchOptions): number => batch
+export const getBatchSize = ({batch = 500}: BenchOptions): number => batch
 
 /** The storage of a new stream or bucket. */
-export const storageOf = ({storage, replicas, maxbytes}: BenchOptions) => ({
+export const planStorage = ({storage, replicas, maxbytes}: BenchOptions) => ({
   storage: (storage ?? 'file') as 'file' | 'memory',
   replicas: replicas ?? 1,
   maxBytes: maxbytes ?? GIB,
 })
 
 /** The stream of `js` kinds. @throws UsageError for an invalid name */
-export function streamOf(options: BenchOptions): StreamPlan {
+export function planStream(options: BenchOptions): StreamPlan {
   const {stream: name = 'benchstream', create, purge, dedup, dedupwindow: window, persistasync} = options
   checkName('stream', name)
   if (!create) return {name, purge, dedup}
   const dedupWindow = window === undefined ? undefined : Number(window)
-  return {name, purge, dedup, create, ...storageOf(options), dedupWindow, persistAsync: persistasync}
+  return {name, purge, dedup, create, ...planStorage(options), dedupWindow, persistAsync: persistasync}
 }
 
 /** The subjects to read. @throws UsageError if one is invalid */
-export function filterOf({filter}: BenchOptions): string[] | undefined {
+export function planFilter({filter}: BenchOptions): string[] | undefined {
   const filters = filter === undefined ? undefined : [filter].flat()
   for (const subject of filters ?? []) checkSubject(subject, '--filter', {wildcards: true})
   return filters
@@ -43,9 +43,9 @@ export function filterOf({filter}: BenchOptions): string[] | undefined {
  *
  * @throws UsageError for an invalid name, or a filter for an existing consumer
  */
-export function consumerOf(options: BenchOptions): ConsumerPlan {
+export function planConsumer(options: BenchOptions): ConsumerPlan {
   const {consumer: name = OWN_CONSUMER, acks, doubleack} = options
-  const filter = filterOf(options)
+  const filter = planFilter(options)
   checkName('consumer', name)
   if (filter && name !== OWN_CONSUMER)
     throw new UsageError('--filter and --consumer cannot be combined; an existing consumer has its own filter')
@@ -53,10 +53,10 @@ export function consumerOf(options: BenchOptions): ConsumerPlan {
 }
 
 /** The bucket of `kv` kinds. @throws UsageError for an invalid name */
-export const keysOf = ({bucket = 'benchbucket', randomize}: BenchOptions): BucketPlan => ({
+export const planKvBucket = ({bucket = 'benchbucket', randomize}: BenchOptions): BucketPlan => ({
   name: checkBucket(bucket),
   randomize: randomize || undefined,
 })
 
 /** The bucket of `object` kinds. @throws UsageError for an invalid name */
-export const objectsOf = ({bucket = 'benchobjects'}: BenchOptions): BucketPlan => ({name: checkBucket(bucket)})
+export const planObjectStore = ({bucket = 'benchobjects'}: BenchOptions): BucketPlan => ({name: checkBucket(bucket)})

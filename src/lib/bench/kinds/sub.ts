@@ -1,4 +1,4 @@
-import {expectedSize, flagsOf, multisubject, subjectArg} from '../flags.ts'
+import {expectedSize, createBenchFlags, multisubject, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const sub: BenchmarkKind = {
@@ -7,7 +7,7 @@ export const sub: BenchmarkKind = {
   timed: 'from the first message that any client receives to the last.',
   args: subjectArg('Subject to subscribe to'),
   hasWildcards: true,
-  flags: flagsOf(
+  flags: createBenchFlags(
     {
       multisubject: {...multisubject, summary: 'Subscribe to SUBJECT.*, which publishers with --multisubject use'},
       ...expectedSize,

@@ -1,12 +1,12 @@
-import {type Entry, type Flag, flagValue, list, validFields, type YamlDocument} from '../../yaml.ts'
+import {type YamlEntry, type YamlFlag, flagValue, list, validFields, type YamlDocument} from '../../yaml.ts'
 import {jobFlags, readPayload} from '../flags.ts'
-import {type BenchmarkPlan, KINDS, type Kind, kinds} from '../kinds/index.ts'
-import {planOf} from '../plan-of.ts'
-import {type Given, wordsOf} from '../words.ts'
+import {type BenchmarkPlan, KINDS, type BenchKindName, kinds} from '../kinds/index.ts'
+import {createPlan} from '../plan-of.ts'
+import {type GivenFlag, toAgentWords} from '../words.ts'
 
-type JobFlag = Flag & {allowNo?: boolean}
+type JobFlag = YamlFlag & {allowNo?: boolean}
 
-const fieldsOf = (kind: Kind) =>
+const fieldsOf = (kind: BenchKindName) =>
   new Map(Object.entries(jobFlags(kinds[kind].flags) as unknown as {[name: string]: JobFlag}))
 
 /** The flag names of aliases, for example `throughput` for `rate`. */
@@ -16,11 +16,11 @@ const ALIASES = new Map(
   ),
 )
 
-const namesOf = (kind: Kind) => [...Object.keys(kinds[kind].args), ...fieldsOf(kind).keys()]
+const namesOf = (kind: BenchKindName) => [...Object.keys(kinds[kind].args), ...fieldsOf(kind).keys()]
 const KNOWN_FIELDS = [...new Set(['kind', ...KINDS.flatMap(namesOf), ...ALIASES.keys()])]
 
 /** A field of a job. `use` is called if the kind has the field. If not, `optional` fields are ignored. */
-export type Field = Entry & {optional?: boolean; use?: () => void}
+export type JobField = YamlEntry & {optional?: boolean; use?: () => void}
 
 /**
  * A benchmark to run. `readPayload` reads the file of --payload when the job starts, because the files of all stages
@@ -29,9 +29,9 @@ export type Field = Entry & {optional?: boolean; use?: () => void}
 export type Work = {plan: BenchmarkPlan; words: string[]; readPayload: () => Uint8Array | undefined}
 
 /** Checks the fields of a job, and returns them by the names of their flags. @param others further valid fields */
-export function readFields(document: YamlDocument, entries: Map<string, Entry>, what: string, others: string[] = []) {
+export function readFields(document: YamlDocument, entries: Map<string, YamlEntry>, what: string, others: string[] = []) {
   document.checkKeys(entries, [...others, ...KNOWN_FIELDS], what, 'a kind, and the flags and arguments of its command')
-  const fields = new Map<string, Entry>()
+  const fields = new Map<string, YamlEntry>()
   for (const entry of entries.values()) {
     const name = ALIASES.get(entry.key) ?? entry.key
     const other = fields.get(name)
@@ -47,7 +47,7 @@ export function readFields(document: YamlDocument, entries: Map<string, Entry>, 
  * @param fields by the names of their flags
  * @param at the position of the job
  */
-export async function workOf(document: YamlDocument, fields: Map<string, Field>, at: number) {
+export async function planJob(document: YamlDocument, fields: Map<string, JobField>, at: number) {
   const kindField = fields.get('kind')
   if (!kindField) document.fault(at, 'a job needs a kind, for example kind: js pub async')
   kindField?.use?.()
@@ -55,7 +55,7 @@ export async function workOf(document: YamlDocument, fields: Map<string, Field>,
   if (!kind) return undefined
   const flags = fieldsOf(kind)
   const {args} = kinds[kind]
-  const given: Given[] = []
+  const given: GivenFlag[] = []
   const options: {[name: string]: unknown} = {}
   let isValid = true
   for (const [name, field] of fields) {
@@ -80,25 +80,25 @@ export async function workOf(document: YamlDocument, fields: Map<string, Field>,
   if ('subject' in args && !fields.has('subject')) document.fault(at, `a job of kind ${kind} needs a subject`)
   if (!isValid) return undefined
   return validFields(document, fields, at, () => ({
-    plan: planOf(kind, options, readPayload(options)?.length),
-    words: wordsOf(kind, given),
+    plan: createPlan(kind, options, readPayload(options)?.length),
+    words: toAgentWords(kind, given),
     readPayload: () => readPayload(options),
   }))
 }
 
 /** Converts a valid field to flags as on the command line. @param flag undefined for the subject */
-function givenOf(document: YamlDocument, field: Field, flag: string | undefined, value: unknown): Given[] {
+function givenOf(document: YamlDocument, field: JobField, flag: string | undefined, value: unknown): GivenFlag[] {
   if (typeof value === 'boolean') return [{flag, input: value ? `--${flag}` : `--no-${flag}`}]
   const items = document.isList(field) ? document.items(field, field.key) : [field]
   return items.map((item) => ({flag, input: document.text(item, field.key)!}))
 }
 
 /** A field with several values, for all jobs of a stage or for one of them. */
-export type Axis = {name: string; at: number; job?: number; values: (Entry & {text: string})[]}
-type Combination = {values: {axis: Axis; value: Entry}[]; label: string}
+export type MatrixAxis = {name: string; at: number; job?: number; values: (YamlEntry & {text: string})[]}
+type Combination = {values: {axis: MatrixAxis; value: YamlEntry}[]; label: string}
 
 /** Reads a sweep: `{size: [16, 1KiB], clients: [1, 4]}`. */
-export const readSweep = (document: YamlDocument, sweep: Map<string, Entry>, job?: number): Axis[] =>
+export const readSweep = (document: YamlDocument, sweep: Map<string, YamlEntry>, job?: number): MatrixAxis[] =>
   [...readFields(document, sweep, 'a sweep')].map(([name, entry]) => {
     const {key, keyAt} = entry
     const values = document.items(entry, key, '[16, 128, 1KiB]').flatMap((item) => {
@@ -111,7 +111,7 @@ export const readSweep = (document: YamlDocument, sweep: Map<string, Entry>, job
   })
 
 /** All combinations of the values; the last field varies fastest. @param jobs names of the jobs, for the labels */
-export function combinations(axes: Axis[], jobs: string[]): Combination[] {
+export function combinations(axes: MatrixAxis[], jobs: string[]): Combination[] {
   let all: Combination[] = [{values: [], label: ''}]
   for (const axis of axes) {
     const prefix = axis.job === undefined || jobs.length < 2 ? '' : `${jobs[axis.job]}.`

@@ -5,23 +5,23 @@ import type {Text} from '../../output/gate.ts'
 import {bytes, counted, duration, number} from '../../output/human.ts'
 import {renderTable} from '../../output/table.ts'
 import {quote} from '../../secrets.ts'
-import {type Entry, list, type Value, YamlDocument} from '../../yaml.ts'
+import {type YamlEntry, list, type YamlValue, YamlDocument} from '../../yaml.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
-import {type Axis, combinations, type Field, readFields, readSweep, type Work, workOf} from './jobs.ts'
+import {type MatrixAxis, combinations, type JobField, readFields, readSweep, type Work, planJob} from './jobs.ts'
 
 /** Stages run one after the other, the jobs of a stage at the same time. */
-type PlanFile = {name?: string; stages: Stage[]}
+type PlanFile = {name?: string; stages: PlanStage[]}
 /** `written` is the name in the file; `name` includes the values of a sweep: `sizes size=16 clients=4`. */
-export type Stage = {name: string; written: string; jobs: Job[]}
-export type Job = {name: string} & Work
+export type PlanStage = {name: string; written: string; jobs: PlanJob[]}
+export type PlanJob = {name: string} & Work
 
 /** More stages would run for days: the sweep must be wrong. */
 const MAX_STAGES = 1000
 
-type JobDraft = {fields: Map<string, Entry>; sweep: Map<string, Entry>; at: number}
-type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweeps: Axis[]}
+type JobDraft = {fields: Map<string, YamlEntry>; sweep: Map<string, YamlEntry>; at: number}
+type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweeps: MatrixAxis[]}
 
 /**
  * Reads a plan file (docs/bench-plans.md) and resolves its sweeps.
@@ -53,7 +53,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   document.throwFaults()
 
   const used = new Set<string>()
-  const stages: Stage[] = []
+  const stages: PlanStage[] = []
   for (const draft of drafts) stages.push(...(await resolve(document, draft, defaults, used)))
   for (const [name, {key, keyAt}] of defaults)
     if (!used.has(name)) document.fault(keyAt, `no job of this plan uses ${key}`)
@@ -61,30 +61,30 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   return {name, stages}
 }
 
-function optionalText(document: YamlDocument, entries: Map<string, Entry>, name: string): string | undefined {
+function optionalText(document: YamlDocument, entries: Map<string, YamlEntry>, name: string): string | undefined {
   const entry = entries.get(name)
   return entry && document.text(entry, name)
 }
 
-function optionalEntries(document: YamlDocument, entries: Map<string, Entry>, name: string): Map<string, Entry> {
+function optionalEntries(document: YamlDocument, entries: Map<string, YamlEntry>, name: string): Map<string, YamlEntry> {
   const entry = entries.get(name)
   return entry ? document.entries(entry, name) : new Map()
 }
 
 function itemsOf(
   document: YamlDocument,
-  entries: Map<string, Entry>,
+  entries: Map<string, YamlEntry>,
   name: string,
   example: string,
   {what, at}: {what: string; at: number},
-): Value[] {
+): YamlValue[] {
   const entry = entries.get(name)
   if (entry) return document.items(entry, name, example)
   document.fault(at, `${what} needs ${name}, a list`)
   return []
 }
 
-function readStage(document: YamlDocument, item: Value): StageDraft {
+function readStage(document: YamlDocument, item: YamlValue): StageDraft {
   const stage = document.entries(item, 'a stage')
   document.checkKeys(stage, ['name', 'sweep', 'jobs'], 'a stage')
   const at = stage.get('name')?.at ?? item.at
@@ -97,7 +97,7 @@ function readStage(document: YamlDocument, item: Value): StageDraft {
   return {name, at, jobs, sweeps: [sweep, ...jobs.map((job, i) => readSweep(document, job.sweep, i))].flat()}
 }
 
-function readJob(document: YamlDocument, item: Value): JobDraft {
+function readJob(document: YamlDocument, item: YamlValue): JobDraft {
   const entries = document.entries(item, 'a job')
   const sweep = optionalEntries(document, entries, 'sweep')
   const fields = readFields(document, entries, 'a job', ['name', 'sweep'])
@@ -111,16 +111,16 @@ function readJob(document: YamlDocument, item: Value): JobDraft {
 async function resolve(
   document: YamlDocument,
   {name: written, jobs: drafts, sweeps}: StageDraft,
-  defaults: Map<string, Entry>,
+  defaults: Map<string, YamlEntry>,
   used: Set<string>,
-): Promise<Stage[]> {
-  const usedAxes = new Set<Axis>()
+): Promise<PlanStage[]> {
+  const usedAxes = new Set<MatrixAxis>()
   const names = jobNames(document, drafts)
-  const stages: Stage[] = []
+  const stages: PlanStage[] = []
   for (const {values, label} of combinations(sweeps, names)) {
-    const jobs: Job[] = []
+    const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
-      const fields = new Map<string, Field>()
+      const fields = new Map<string, JobField>()
       for (const [name, entry] of defaults) fields.set(name, {...entry, optional: true, use: () => used.add(name)})
       // Values of the job's own sweep come last, and replace those of the stage's sweep.
       for (const {axis, value} of values)
@@ -130,7 +130,7 @@ async function resolve(
       // A default that a job replaces counts as used.
       for (const [name, {keyAt}] of defaults) if (fields.get(name)!.keyAt !== keyAt) used.add(name)
       fields.delete('name')
-      const work = await workOf(document, fields, draft.at)
+      const work = await planJob(document, fields, draft.at)
       if (work) jobs.push({name: names[i]!, ...work})
     }
     stages.push({name: written + label, written, jobs})
@@ -165,9 +165,9 @@ export async function loadPlan(plan: string, signal: AbortSignal): Promise<PlanF
 }
 
 /** Selects stages by name. The name in the file selects all combinations of a sweep. @throws UsageError */
-export function selectStages(stages: Stage[], names: string[] | undefined): Stage[] {
+export function selectStages(stages: PlanStage[], names: string[] | undefined): PlanStage[] {
   if (!names) return stages
-  const hasName = (name: string) => (stage: Stage) => stage.name === name || stage.written === name
+  const hasName = (name: string) => (stage: PlanStage) => stage.name === name || stage.written === name
   for (const name of names) {
     if (stages.some(hasName(name))) continue
     const known = [...new Set(stages.map(({written}) => written))]

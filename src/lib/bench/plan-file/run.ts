@@ -2,10 +2,10 @@ import {CliError, describeError, ExitCode} from '../../errors.ts'
 import {largest} from '../../integers.ts'
 import {number} from '../../output/human.ts'
 import {clock} from '../clock.ts'
-import {type Host, type Outcome, runBench} from '../engine.ts'
+import {type Host, type BenchmarkOutcome, runBench} from '../engine.ts'
 import {kinds} from '../kinds/index.ts'
 import type {BenchmarkResult} from '../result.ts'
-import type {Job, Stage} from './read.ts'
+import type {PlanJob, PlanStage} from './read.ts'
 
 /**
  * Runs stages one after the other. Stops after a stage with an incomplete job, but continues after failed or lost
@@ -13,7 +13,7 @@ import type {Job, Stage} from './read.ts'
  *
  * @param notice reports each stage before it starts, and the rates afterwards
  */
-export async function runStages(stages: Stage[], host: Host, notice: (text: string) => void) {
+export async function runStages(stages: PlanStage[], host: Host, notice: (text: string) => void) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
   for (const [i, stage] of stages.entries()) {
@@ -39,13 +39,13 @@ function combine(failures: CliError[], result: BenchmarkResult[]): CliError | un
 const STOPPED = new CliError('stopped with the other jobs of the stage')
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
-async function runStage(stage: Stage, host: Host): Promise<Partial<Outcome>[]> {
+async function runStage(stage: PlanStage, host: Host): Promise<Partial<BenchmarkOutcome>[]> {
   const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
   const stop = new AbortController()
   const signal = AbortSignal.any([host.signal, stop.signal])
   let unfinished = stage.jobs.filter((job) => !isEndless(job)).length
 
-  const run = async (job: Job, ready: () => void): Promise<Partial<Outcome>> => {
+  const run = async (job: PlanJob, ready: () => void): Promise<Partial<BenchmarkOutcome>> => {
     const name = `${stage.name}: ${job.name}`
     const {repeat, warmup} = job.plan
     let runs = isEndless(job) ? 1 : repeat + (warmup ? 1 : 0)
@@ -76,7 +76,7 @@ async function runStage(stage: Stage, host: Host): Promise<Partial<Outcome>[]> {
     }
   }
 
-  const outcomes: Promise<Partial<Outcome>>[] = []
+  const outcomes: Promise<Partial<BenchmarkOutcome>>[] = []
   for (const job of stage.jobs) {
     // A job can use the stream that the previous one created.
     if (signal.aborted) rendezvous.leave()
@@ -92,7 +92,7 @@ const completed = (result: BenchmarkResult): BenchmarkResult => ({
 })
 
 /** Whether a job runs until the other jobs of its stage are done. */
-const isEndless = ({plan}: Job): boolean =>
+const isEndless = ({plan}: PlanJob): boolean =>
   kinds[plan.kind].isEndless || (plan.messages === undefined && plan.duration === undefined)
 
 function named(name: string, error: unknown): CliError {

@@ -37,11 +37,11 @@ export function latency(microseconds: number): string {
 /** A latency on a scale, without zeros at the end: `10µs`. */
 export const tick = (microseconds: number): string => latency(microseconds).replace(/\.0+(?=\D)/, '')
 
-export type Unit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
+export type FigureUnit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
 
 type Definition = {
   head: string
-  unit: Unit
+  unit: FigureUnit
   /** What a larger value means. */
   more?: 'better' | 'worse'
   of: (totals: Totals) => number | undefined
@@ -89,7 +89,7 @@ export const figure = (name: FigureName): Definition => FIGURES[name]
 export type Figure = {value: number; runs: number[]}
 
 /** The figure over all runs of a result; undefined if it was not measured. */
-export function figureOf(result: BenchmarkResult, name: FigureName): Figure | undefined {
+export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figure | undefined {
   const {of, over} = figure(name)
   const runs = result.runs.map(of).filter((value) => value !== undefined)
   if (runs.length === 0) return undefined
@@ -98,7 +98,7 @@ export function figureOf(result: BenchmarkResult, name: FigureName): Figure | un
 }
 
 /** Selects the figures to show as columns: those that were measured, and faults that occurred. */
-export const columnsOf = (totals: Totals[], names: FigureName[]): FigureName[] =>
+export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName[] =>
   names.filter((name) => {
     const {of, over} = figure(name)
     return totals.map(of).some((value) => value !== undefined && (value > 0 || over !== 'sum'))
@@ -110,28 +110,28 @@ export function medianRun({runs}: BenchmarkResult): {run: Run; index: number} | 
   return sorted[Math.floor((sorted.length - 1) / 2)]
 }
 
-const WRITERS: Record<Unit, (value: number) => string> = {
+const WRITERS: Record<FigureUnit, (value: number) => string> = {
   rate,
   byte_rate: bytes,
   count: number,
   latency,
   seconds: (value) => String(Number(value.toPrecision(4))),
 }
-const SUFFIXES: {[unit in Unit]?: string} = {rate: ' msgs/sec', byte_rate: '/sec', seconds: 's'}
+const SUFFIXES: {[unit in FigureUnit]?: string} = {rate: ' msgs/sec', byte_rate: '/sec', seconds: 's'}
 
 /** A figure in a column. */
-export const cellOf = (name: FigureName, value: number | undefined): string =>
+export const formatCell = (name: FigureName, value: number | undefined): string =>
   value === undefined ? '' : WRITERS[figure(name).unit](value)
 
 /** A figure with its unit. */
-export const amountOf = (name: FigureName, value: number | undefined): string =>
-  value === undefined ? '' : cellOf(name, value) + (SUFFIXES[figure(name).unit] ?? '')
+export const formatAmount = (name: FigureName, value: number | undefined): string =>
+  value === undefined ? '' : formatCell(name, value) + (SUFFIXES[figure(name).unit] ?? '')
 
 /**
  * Returns a function that reads a percentile (0 to 100) in microseconds. Extremes are exact, other values have three
  * digits.
  */
-export function percentilesOf({histogram, min, max}: LatencyStats): (percentile: number) => number {
+export function createPercentileReader({histogram, min, max}: LatencyStats): (percentile: number) => number {
   const values = decodeHistogram(histogram)
   return (percentile) => Math.min(max, Math.max(min, values.getValueAtPercentile(percentile) / 1000))
 }

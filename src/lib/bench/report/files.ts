@@ -4,7 +4,7 @@ import {CliError, UsageError} from '../../errors.ts'
 import {followLink, replaceFile, statIfExists, watchReplacement} from '../../files.ts'
 import {renderCsv} from '../../output/csv.ts'
 import {quote} from '../../secrets.ts'
-import type {Role} from '../plan.ts'
+import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../tally.ts'
 import type {LabelledResult} from './figures.ts'
@@ -118,7 +118,7 @@ const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 
   'P99.9': 'p999',
   StdDev: 'stddev',
 }
-const SENDING: Role[] = ['publisher', 'requester', 'putter']
+const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 
 /**
  * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1 and so on,

@@ -5,18 +5,18 @@ import {type Bar, renderLogBars} from '../../output/plot.ts'
 import {type Row, renderRecord} from '../../output/record.ts'
 import {type Cell, renderTable} from '../../output/table.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import type {Role} from '../plan.ts'
-import type {BenchmarkResult, ClientResult, Run, ServerFacts} from '../result.ts'
+import type {ClientRole} from '../plan.ts'
+import type {BenchmarkResult, ClientResult, Run, BenchServerFacts} from '../result.ts'
 import type {LatencyStats, Totals} from '../tally.ts'
 import {spread, sum} from '../totals.ts'
 import {
-  cellOf,
-  columnsOf,
+  formatCell,
+  selectColumns,
   figure,
   latency as latencyText,
   medianRun,
   micros,
-  percentilesOf,
+  createPercentileReader,
   rate,
   rates,
   tick,
@@ -35,7 +35,7 @@ export function renderResult(result: BenchmarkResult): Text {
   const {run, index} = median
   const parts: Text[] = [renderLines(result.plan, run)]
   if (result.runs.length > 1) parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
-  for (const [i, {title, totals}] of groupsOf(result.plan, run).entries()) {
+  for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [...(i === 0 ? targetRows(result.plan, run, totals) : []), ...faultRows(totals)]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
@@ -74,11 +74,11 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
 
 function renderRuns(result: BenchmarkResult): Text {
   const {runs} = result
-  const columns = columnsOf(runs, ['rate', 'p50', 'p99', 'p999', 'errors', 'lost'])
-  const rows = runs.map((run, i): Cell[] => [i + 1, ...columns.map((name) => cellOf(name, figure(name).of(run)))])
+  const columns = selectColumns(runs, ['rate', 'p50', 'p99', 'p999', 'errors', 'lost'])
+  const rows = runs.map((run, i): Cell[] => [i + 1, ...columns.map((name) => formatCell(name, figure(name).of(run)))])
   const totals = columns.map((name) => {
     const {min, median, max} = spread(runs.map(figure(name).of).filter((value) => value !== undefined))
-    return [min, median, max].map((value) => cellOf(name, value)).join('\n')
+    return [min, median, max].map((value) => formatCell(name, value)).join('\n')
   })
   return renderTable('Runs', ['Run', ...columns.map((name) => figure(name).head)], rows, {
     totals: ['min\nmedian\nmax', ...totals],
@@ -87,13 +87,13 @@ function renderRuns(result: BenchmarkResult): Text {
 
 const MAX_LINES = 100
 
-type Group = {title: string; role: Role; totals: Totals; clients: ClientResult[]}
+type Group = {title: string; role: ClientRole; totals: Totals; clients: ClientResult[]}
 
 /** The groups of a run: for `pubsub`, publishers and subscribers. */
-export function groupsOf({kind}: BenchmarkPlan, run: Run): Group[] {
+export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
   const {title, clients} = kinds[kind]
   if (!run.publishers) return [{title, role: clients.role, totals: run, clients: run.clients}]
-  const group = (of: Role, totals: Totals): Group => ({
+  const group = (of: ClientRole, totals: Totals): Group => ({
     title: `Core NATS ${of}`,
     role: of,
     totals,
@@ -108,7 +108,7 @@ export function groupsOf({kind}: BenchmarkPlan, run: Run): Group[] {
  */
 export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
   perScreen(({terminal}) => {
-    const lines = groupsOf(plan, run).flatMap((group, i) => [...(i === 0 ? [] : ['']), ...linesOf(group, terminal)])
+    const lines = listGroups(plan, run).flatMap((group, i) => [...(i === 0 ? [] : ['']), ...linesOf(group, terminal)])
     return `\n${lines.join('\n')}\n`
   })
 
@@ -154,7 +154,7 @@ function spreadOf(values: number[]): string {
 /** The latency between two servers, like in the Go client. */
 function renderBetween({plan, server, receiver = server, runs: [run]}: BenchmarkResult): Text {
   const {latency, messages, rate, lost} = run!
-  const nameOf = ({name, url}: ServerFacts) => name || url
+  const nameOf = ({name, url}: BenchServerFacts) => name || url
   const rows: Row[] = [
     ['Pub Server RTT', duration(server.rtt)],
     ['Sub Server RTT', duration(receiver.rtt)],
@@ -184,7 +184,7 @@ const PERCENTILES: [percentile: number, samples: number][] = [
 /** A bar for each percentile, on a logarithmic scale. */
 export function renderDistribution(latency: LatencyStats): Span {
   const {of, count, min, mean, max, stddev} = latency
-  const at = percentilesOf(latency)
+  const at = createPercentileReader(latency)
   const percentiles = PERCENTILES.filter(([, samples]) => count >= samples)
   const values = [['min', min], ...percentiles.map(([p]) => [`P${p}`, at(p)]), ['max', max]] as [string, number][]
   const bars = values.map(([name, value]): Bar => ({name, value, text: latencyText(value)}))

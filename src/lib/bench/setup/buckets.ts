@@ -1,11 +1,11 @@
 import {applyBucketOptions, createBucket} from '../../jetstream/bucket/config.ts'
-import {type BucketKind, bucketInfo, KV, OBJECT, streamOf} from '../../jetstream/bucket/kind.ts'
+import {type BucketKind, bucketInfo, KV, OBJECT, toStreamName} from '../../jetstream/bucket/kind.ts'
 import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {type StreamConfig, type StreamInfo, subjectPages} from '../../jetstream/streams.ts'
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
-import type {Setup, SetupContext} from '../workload/workload.ts'
+import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
 import {BUCKET_DESCRIPTION, ifFound} from './publish.ts'
 
 const optionsOf = ({storage, replicas, maxBytes}: BucketPlan) => ({
@@ -15,12 +15,12 @@ const optionsOf = ({storage, replicas, maxBytes}: BucketPlan) => ({
   'max-bucket-size': maxBytes,
 })
 
-export const setUpPuttingKeys = (context: SetupContext): Promise<Setup> => {
+export const setUpPuttingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
   const bucket = context.plan.bucket!
   return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), optionsOf(bucket)))
 }
 
-export const setUpPuttingObjects = (context: SetupContext): Promise<Setup> => {
+export const setUpPuttingObjects = (context: SetupContext): Promise<WorkloadSetup> => {
   const bucket = context.plan.bucket!
   return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, optionsOf(bucket)))
 }
@@ -30,7 +30,7 @@ async function setUpPutting(
   {plan, api, announcement, warn}: SetupContext,
   kind: BucketKind,
   config: StreamConfig,
-): Promise<Setup> {
+): Promise<WorkloadSetup> {
   const {name, purge} = plan.bucket!
   const found = await ifFound(bucketInfo(api, kind, name))
   const different = Object.entries(COMPARED)
@@ -51,7 +51,7 @@ const COMPARED = {
 
 /** A key-value bucket (ADR-8). */
 const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
-  name: streamOf(KV, name),
+  name: toStreamName(KV, name),
   subjects: [`$KV.${name}.>`],
   retention: 'limits',
   max_msgs_per_subject: history,
@@ -65,13 +65,13 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
 const factsOf = ({config}: StreamInfo, values: number) => ({direct: config.allow_direct === true, values})
 
 /** @throws NotFoundError */
-export const setUpGettingKeys = (context: SetupContext): Promise<Setup> => {
+export const setUpGettingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
   const {name} = context.plan.bucket!
   return setUpGetting(context, KV, `$KV.${name}.*`, (key) => `$KV.${name}.${key}`)
 }
 
 /** @throws NotFoundError */
-export const setUpGettingObjects = (context: SetupContext): Promise<Setup> => {
+export const setUpGettingObjects = (context: SetupContext): Promise<WorkloadSetup> => {
   const {name} = context.plan.bucket!
   return setUpGetting(context, OBJECT, metaSubjects(name), (object) => metaSubject(name, object))
 }
@@ -82,7 +82,7 @@ async function setUpGetting(
   kind: BucketKind,
   all: string,
   subjectOf: (name: string) => string,
-): Promise<Setup> {
+): Promise<WorkloadSetup> {
   const info = await bucketInfo(api, kind, plan.bucket!.name)
   const stream = info.config
   if (plan.messages !== undefined && !plan.warmup) return {facts: factsOf(info, 0), stream}

@@ -1,5 +1,5 @@
 import {ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
-import {KV, OBJECT, streamOf} from '../../jetstream/bucket/kind.ts'
+import {KV, OBJECT, toStreamName} from '../../jetstream/bucket/kind.ts'
 import {type Forecast, type LossPlan, toForecast} from '../../jetstream/loss/announcement.ts'
 import {exactly, isLoss} from '../../jetstream/loss/loss.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
@@ -46,7 +46,7 @@ export async function forecastBenchmarks(api: JetStreamApi, plans: BenchmarkPlan
 
 function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | undefined {
   if (!bucket) return stream?.name
-  return streamOf(kind.startsWith('object') ? OBJECT : KV, bucket.name)
+  return toStreamName(kind.startsWith('object') ? OBJECT : KV, bucket.name)
 }
 
 const describeStream = ({stream, bucket}: BenchmarkPlan): string =>

@@ -5,7 +5,7 @@ import {type ConsumerConfig, type ConsumerInfo, consumerInfoIfPermitted} from '.
 import {deleteConsumer, sendConsumer} from '../../jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
-import type {Setup, SetupContext} from '../workload/workload.ts'
+import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
 import {ifFound} from './publish.ts'
 
 /** The default of the server, in milliseconds. */
@@ -27,7 +27,7 @@ const MAX_OWNER_WAIT_MS = 500
  * Creates the durable consumer that all clients share. It is created again for each run, and deleted at the end. If
  * another benchmark uses `nats-bench`, the consumer is called `nats-bench-2`, and so on.
  */
-export async function setUpOwnConsumer(context: SetupContext, stream: string): Promise<Setup> {
+export async function setUpOwnConsumer(context: SetupContext, stream: string): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))

@@ -9,7 +9,7 @@ import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../..
 import {matcher} from '../../message/subject.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
-import type {Setup, SetupContext} from '../workload/workload.ts'
+import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
 
 /** These descriptions and names mark streams that benchmarks created, which are purged without confirmation. */
 const STREAM_DESCRIPTION = 'nats bench stream'
@@ -43,7 +43,7 @@ const BATCHES = {
  * @param batch the kind of batches that the stream has to allow
  * @throws NotFoundError; CliError if the stream does not accept the subject or this way of publishing
  */
-export async function setUpStream(context: SetupContext, batch?: keyof typeof BATCHES): Promise<Setup> {
+export async function setUpStream(context: SetupContext, batch?: keyof typeof BATCHES): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
   const {persistAsync, purge} = plan.stream!
   const batches = batch && BATCHES[batch]
@@ -173,7 +173,7 @@ export async function findStoringStreams(api: JetStreamApi, subject: string): Pr
 }
 
 /** Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the stream. */
-export async function warnIfStored({plan, api, warn}: SetupContext): Promise<Setup> {
+export async function warnIfStored({plan, api, warn}: SetupContext): Promise<WorkloadSetup> {
   const {jetstream} = api.connection.info as {jetstream?: boolean}
   if (!jetstream || plan.way === 'request') return {facts: {}}
   const subject = plan.subjects === undefined && plan.way === undefined ? plan.subject! : `${plan.subject}.>`

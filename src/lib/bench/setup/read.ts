@@ -6,7 +6,7 @@ import {checkFeatures} from '../../jetstream/requirements.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {headerBlock} from '../../wire/internals.ts'
 import {OWN_CONSUMER} from '../plan.ts'
-import type {Setup, SetupContext} from '../workload/workload.ts'
+import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
 import {setUpOwnConsumer} from './own-consumer.ts'
 import {ifFound} from './publish.ts'
 
@@ -24,7 +24,7 @@ async function findStream({plan, api, announcement}: SetupContext): Promise<Stre
 }
 
 /** `js ordered` */
-export async function setUpReading(context: SetupContext): Promise<Setup> {
+export async function setUpReading(context: SetupContext): Promise<WorkloadSetup> {
   const {config} = await findStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
@@ -34,7 +34,7 @@ export async function setUpReading(context: SetupContext): Promise<Setup> {
 }
 
 /** `js get sync` */
-export async function setUpGetting(context: SetupContext): Promise<Setup> {
+export async function setUpGetting(context: SetupContext): Promise<WorkloadSetup> {
   const info = await findStream(context)
   const facts = factsOf(info)
   return {facts, stream: info.config, available: facts.messages, where: `in stream ${info.config.name}`}
@@ -57,7 +57,7 @@ function factsOf({config, state}: StreamInfo): GetFacts {
 }
 
 /** `js get batch`. @throws CliError if the server is too old, or the stream does not allow direct gets */
-export async function setUpBatchGetting(context: SetupContext): Promise<Setup> {
+export async function setUpBatchGetting(context: SetupContext): Promise<WorkloadSetup> {
   const {plan, api} = context
   await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
   const info = await findStream(context)
@@ -84,7 +84,7 @@ export async function setUpBatchGetting(context: SetupContext): Promise<Setup> {
  *
  * @throws NotFoundError; CliError for a push consumer
  */
-export async function setUpConsumer(context: SetupContext): Promise<Setup> {
+export async function setUpConsumer(context: SetupContext): Promise<WorkloadSetup> {
   const {config: stream} = await findStream(context)
   if (context.plan.consumer!.name === OWN_CONSUMER) return {...(await setUpOwnConsumer(context, stream.name)), stream}
   return {facts: {consumer: await findConsumer(context)}, stream}

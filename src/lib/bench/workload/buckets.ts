@@ -1,12 +1,12 @@
 import {NotFoundError} from '../../errors.ts'
-import {OBJECT, streamOf} from '../../jetstream/bucket/kind.ts'
+import {OBJECT, toStreamName} from '../../jetstream/bucket/kind.ts'
 import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {decodeHeaders} from '../../message/headers.ts'
 import {findMeta, findStored} from '../../object/meta.ts'
 import {putObject} from '../../object/put.ts'
 import {readObject} from '../../object/read.ts'
-import type {Block, Blocks, Source} from '../../object/source.ts'
-import {type Message, writeDigits} from '../../wire/frames.ts'
+import type {UploadBlock, Blocks, UploadSource} from '../../object/source.ts'
+import {type FrameMessage, writeDigits} from '../../wire/frames.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock} from '../clock.ts'
@@ -15,7 +15,7 @@ import {type Dialogue, Exchange} from './exchange.ts'
 import {type Got, readDirect, readStored} from './get.ts'
 import {judgeAck} from './js-publish.ts'
 import {isNoResponders, type Layout} from './messages.ts'
-import {bodyOf, type Workload, type WorkloadOptions} from './workload.ts'
+import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**
  * Selects the key or object for each message: `0`, `1` and so on.
@@ -33,7 +33,7 @@ function keysOf({plan, client, member}: WorkloadOptions, values = Infinity): (in
 }
 
 type KeyMessages = {
-  create(key: string): Message
+  create(key: string): FrameMessage
   /** Whether the key is at the end of a JSON body, not of the subject. */
   isInBody?: boolean
   judge: Dialogue['judge']
@@ -63,7 +63,7 @@ function forKeys({plan, client}: WorkloadOptions, keyOf: (index: number) => numb
 
 export function putKeys(options: WorkloadOptions): Workload {
   const {plan, client} = options
-  const body = bodyOf(options)
+  const body = getBody(options)
   const {isForeign, prefix} = client.api
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
   const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket!.name}.`
@@ -111,7 +111,7 @@ export function putObjects(options: WorkloadOptions): Workload {
   const {name: bucketName, chunkSize} = bucket!
   const source = zeros(size)
   // The command has announced the objects of others that are replaced. Threads and agents only get the plan.
-  const announcement = Announcement.forOwnData(streamOf(OBJECT, bucketName))
+  const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
   return forObjects(options, keysOf(options), async ({signal, tally}, name) => {
     const before = await findStored(client.api, bucketName, name)
     await putObject(
@@ -184,11 +184,11 @@ function forObjects(
   }
 }
 
-const zeros = (size: number): Source => ({
+const zeros = (size: number): UploadSource => ({
   what: 'an object',
   isRepeatable: true,
   size,
-  async *read(blocks: Blocks): AsyncGenerator<Block> {
+  async *read(blocks: Blocks): AsyncGenerator<UploadBlock> {
     for (let left = size; left > 0; ) {
       const block = blocks.take()
       block.size = Math.min(left, block.buffer.length)

@@ -1,6 +1,6 @@
 import {CliError, NotFoundError} from '../../errors.ts'
 import {Delivery} from '../../jetstream/consume/delivery.ts'
-import {readStatus, type Status} from '../../jetstream/consume/status.ts'
+import {readStatus, type PullStatus} from '../../jetstream/consume/status.ts'
 import {readSlice} from '../../jetstream/read/reader.ts'
 import type {Slice} from '../../jetstream/read/slice.ts'
 import type {Receiver} from '../../wire/receiver.ts'
@@ -202,7 +202,7 @@ class Puller implements Workload, Receiver<void> {
     this.fetchStart = 0
   }
 
-  private handleStatus(status: Status | undefined): void {
+  private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
     const {client, plan, pool, facts} = this.options
     const {meaning, description, code} = status

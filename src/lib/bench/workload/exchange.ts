@@ -7,7 +7,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
-import {framesOf, InFlight, type Template} from './messages.ts'
+import {createFrames, SendTimes, type FrameTemplate} from './messages.ts'
 import {withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10
@@ -16,18 +16,18 @@ const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const MAX_WRITE_BYTES = 1024 * 1024
 
 /** The meaning of an answer: the bytes to count after a success, `again` for a temporary failure, or an error. */
-export type Verdict = number | 'again' | Error
+export type ReplyVerdict = number | 'again' | Error
 
 /** The messages of an exchange, and what their answers mean. */
 export type Dialogue = {
   /** Returns the operations of `count` messages, from number `first` of the benchmark. */
   make(first: number, count: number): Buffer
-  judge(frame: Frame): Verdict
+  judge(frame: Frame): ReplyVerdict
   /** Bytes of a message. */
   bytes: number
 }
 
-export type ExchangeOptions = {
+export type BenchExchangeOptions = {
   /** Maximum number of unanswered messages. */
   window: number
   /** Fails if there are no responders to the first message. */
@@ -42,7 +42,7 @@ export type ExchangeOptions = {
 }
 
 /** Maximum time for a message or batch. If nothing happens at all, the engine ends the run earlier. */
-export const maxWaitOf = ({idleTimeout}: BenchmarkSettings): number => 2 * idleTimeout
+export const getMaxWait = ({idleTimeout}: BenchmarkSettings): number => 2 * idleTimeout
 
 /**
  * Sends messages and receives their answers. The latency of a message starts when it is first sent or, with a rate,
@@ -51,9 +51,9 @@ export const maxWaitOf = ({idleTimeout}: BenchmarkSettings): number => 2 * idleT
 export class Exchange implements Receiver<void> {
   private readonly client: BenchClient
   private readonly plan: BenchmarkSettings
-  private readonly options: ExchangeOptions
+  private readonly options: BenchExchangeOptions
   private readonly reply: string
-  private readonly inFlight: InFlight
+  private readonly inFlight: SendTimes
   private dialogue!: Dialogue
   private window = 1
   private maxWrite = 1
@@ -64,18 +64,18 @@ export class Exchange implements Receiver<void> {
   private answers = 0
   private wake: () => void = () => {}
 
-  constructor(client: BenchClient, plan: BenchmarkSettings, options: ExchangeOptions) {
+  constructor(client: BenchClient, plan: BenchmarkSettings, options: BenchExchangeOptions) {
     this.client = client
     this.plan = plan
     this.options = {isPrecise: options.window === 1, ...options}
-    this.inFlight = new InFlight(options.window, options.isAnsweredOnce)
+    this.inFlight = new SendTimes(options.window, options.isAnsweredOnce)
     this.reply = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
   }
 
   /** Frames messages whose reply subjects contain their numbers. */
-  frame({message, vary}: Template): Pick<Dialogue, 'make' | 'bytes'> {
+  frame({message, vary}: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
     const {client, options, inFlight, reply} = this
-    const numbered: Template = {
+    const numbered: FrameTemplate = {
       message: {...message, reply},
       vary: [
         ...vary,
@@ -84,7 +84,7 @@ export class Exchange implements Receiver<void> {
             writeDigits(block, at + replyEnd, NUMBER_DIGITS, inFlight.numberOf(index - client.run!.share.first)),
       ],
     }
-    const {frames, bytes} = framesOf(client, numbered, options.window)
+    const {frames, bytes} = createFrames(client, numbered, options.window)
     // A single message is answered before the next one overwrites its block.
     const block = frames.copy()
     const make: Dialogue['make'] =
@@ -195,7 +195,7 @@ export class Exchange implements Receiver<void> {
     const isNew = client.reconnects !== this.reconnects
     this.reconnects = client.reconnects
     const now = clock()
-    const maxWait = maxWaitOf(plan)
+    const maxWait = getMaxWait(plan)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
       const isLate = now - inFlight.lastSent(i) > api.timeout

@@ -6,9 +6,9 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
-import {maxWaitOf} from './exchange.ts'
-import {framesOf, templateOf} from './messages.ts'
-import {bodyOf, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {getMaxWait} from './exchange.ts'
+import {createFrames, createTemplate} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const BATCH_DIGITS = 6
 const SEQUENCE_DIGITS = 10
@@ -35,7 +35,7 @@ const MAX_WRITE = 250
  */
 export function publishFast(options: WorkloadOptions): Workload {
   const {plan, client} = options
-  const body = bodyOf(options)
+  const body = getBody(options)
   const {outstandingAcks = 1} = plan
   const maxBatch = Math.floor(MAX_IN_FLIGHT_BYTES / Math.max(1, body.length) / outstandingAcks)
   // A slow client needs frequent acknowledgements, to notice when the stream is gone.
@@ -73,7 +73,7 @@ export function publishFast(options: WorkloadOptions): Workload {
   }
   const inbox = client.receiveReplies({message: receive})
 
-  const template = templateOf(client, plan, body)
+  const template = createTemplate(client, plan, body)
   const middle = `.${maxFlow}.fail.`
   const reply = `${inbox}.${batchId}${'0'.repeat(BATCH_DIGITS)}${middle}${'0'.repeat(SEQUENCE_DIGITS)}.0.$FI`
   template.message.reply = reply
@@ -87,7 +87,7 @@ export function publishFast(options: WorkloadOptions): Workload {
       writeDigits(block, at + operationEnd, 1, operation)
     }
   })
-  const {frames, bytes} = framesOf(client, template, plan.sleep ? 1 : MAX_WRITE)
+  const {frames, bytes} = createFrames(client, template, plan.sleep ? 1 : MAX_WRITE)
   /** Blocks whose messages are stored, so that they can be used again. */
   const spare: Buffer[] = []
 
@@ -139,7 +139,7 @@ export function publishFast(options: WorkloadOptions): Workload {
     while (!isClosed && !refused && !isUnknown && !run.isExpired) {
       countStored()
       if (sent === stored || !client.isConnected) answeredAt = clock()
-      else if (clock() - answeredAt > maxWaitOf(plan)) break
+      else if (clock() - answeredAt > getMaxWait(plan)) break
       else if (client.reconnects !== reconnects || clock() - Math.max(askedAt, answeredAt) > LATE_MS) {
         reconnects = client.reconnects
         ask()
@@ -182,7 +182,7 @@ export function publishFast(options: WorkloadOptions): Workload {
       const finished = await send(run, done)
       done += finished
       if (finished > 0) since = clock()
-      else if (clock() - since > maxWaitOf(plan)) {
+      else if (clock() - since > getMaxWait(plan)) {
         run.tally.failed(run.share.count - done, new Error('the stream does not respond'))
         return
       }

@@ -8,7 +8,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep} from '../clock.ts'
 import type {GetFacts} from '../setup/read.ts'
-import {Exchange, type Verdict} from './exchange.ts'
+import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
 import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
@@ -40,7 +40,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
   }
   const [getExactly, getNext] = [request('}'), request(',"next_by_subj":">"}')]
 
-  function judge(frame: Frame): Verdict {
+  function judge(frame: Frame): ReplyVerdict {
     if (isNoResponders(frame)) return 'again'
     const got = direct ? readDirect(frame) : readStored(frame)
     const isEndless = client.run!.share.count === Infinity

@@ -7,15 +7,15 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, pause, sleep} from '../clock.ts'
-import {Exchange, maxWaitOf, type Verdict} from './exchange.ts'
-import {endOf, framesOf, messageIds, templateOf} from './messages.ts'
-import {bodyOf, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {Exchange, getMaxWait, type ReplyVerdict} from './exchange.ts'
+import {findDigitsEnd, createFrames, messageIds, createTemplate} from './messages.ts'
+import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 /** `bench js pub sync` and `async`. @param window maximum number of unacknowledged messages */
 export function publishToStream(options: WorkloadOptions, window: number): Workload {
   const {plan, client} = options
   const exchange = new Exchange(client, plan, {window, isAnsweredOnce: true})
-  const framed = exchange.frame(templateOf(client, plan, bodyOf(options)))
+  const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
   const judge = (frame: Frame) => judgeAck(frame, framed.bytes, () => client.run!.tally.duplicates++)
   return {work: (run) => exchange.run(run, {...framed, judge})}
 }
@@ -23,7 +23,7 @@ export function publishToStream(options: WorkloadOptions, window: number): Workl
 const [LETTER_S, LETTER_T, LETTER_E] = [...Buffer.from('ste')]
 
 /** Recognizes almost all acknowledgements by a few letters, without parsing them. @param bytes of the message */
-export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): Verdict {
+export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): ReplyVerdict {
   const {chunk, start, end} = frame
   // {"stream":"S","seq":1}
   if (end - start > 12 && chunk[start + 2] === LETTER_S && chunk[start + 3] === LETTER_T) {
@@ -57,7 +57,7 @@ const hasCode = (outcome: BatchOutcome, code: number): boolean =>
  */
 export function publishAtomic(options: WorkloadOptions): Workload {
   const {plan, client} = options
-  const body = bodyOf(options)
+  const body = getBody(options)
   const {connection, api} = client
   const ids = messageIds(client, plan)
   const batchId = nuid.next()
@@ -82,16 +82,16 @@ export function publishAtomic(options: WorkloadOptions): Workload {
       ...own,
       `Nats-Batch-Sequence:${'0'.repeat(DIGITS)}`,
     ]
-    const {message, vary} = templateOf(client, plan, body, {headers, ids})
+    const {message, vary} = createTemplate(client, plan, body, {headers, ids})
     vary.push((at) => {
-      const idEnd = at.headers + endOf(message.headers!, batchId, DIGITS)
+      const idEnd = at.headers + findDigitsEnd(message.headers!, batchId, DIGITS)
       return (block, from, index) => {
         writeDigits(block, from + idEnd, DIGITS, batch)
         writeDigits(block, from + at.body - BLOCK_END, DIGITS, index - begin + 1)
         if (to) writeDigits(block, from + at.replyEnd, DIGITS, batch)
       }
     })
-    return framesOf(client, {message: {...message, reply: to}, vary}, most)
+    return createFrames(client, {message: {...message, reply: to}, vary}, most)
   }
 
   /**
@@ -163,9 +163,9 @@ export function publishAtomic(options: WorkloadOptions): Workload {
         return count
       }
       if (run.isOver && outcome === 'again') return 0
-      const isLate = clock() - begun > maxWaitOf(plan)
+      const isLate = clock() - begun > getMaxWait(plan)
       if (outcome !== 'again' || isLate) {
-        const late = new Error(`the batch was not acknowledged within ${goDuration(maxWaitOf(plan))}`)
+        const late = new Error(`the batch was not acknowledged within ${goDuration(getMaxWait(plan))}`)
         tally.failed(count, outcome instanceof Error ? outcome : late)
         return count
       }

@@ -4,18 +4,18 @@ import {delay} from '../../timer.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
-import {Exchange, type Verdict} from './exchange.ts'
+import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
-  framesOf,
+  createFrames,
   isNoResponders,
   markedIndex,
-  Received,
+  ReceivedNumbers,
   runNumber,
-  templateOf,
+  createTemplate,
   writeMark,
 } from './messages.ts'
-import {bodyOf, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
+import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const NEVER = new AbortController().signal
 /** The queue group of services (ADR-32). */
@@ -28,7 +28,7 @@ const PUB = Buffer.from('PUB ')
  */
 export function serve(options: WorkloadOptions): Workload {
   const {plan, client, pool} = options
-  const body = bodyOf(options)
+  const body = getBody(options)
   checkSize(client, body.length)
   const tail = Buffer.concat([Buffer.from(` ${body.length}\r\n`), body, Buffer.from('\r\n')])
   let replies: Buffer[] = []
@@ -95,13 +95,13 @@ export function serve(options: WorkloadOptions): Workload {
 export function request(options: WorkloadOptions, window = 1): Workload {
   const {plan, client} = options
   const exchange = new Exchange(client, plan, {window, needsResponder: true, isPrecise: true})
-  const framed = exchange.frame(templateOf(client, plan, bodyOf(options)))
+  const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
   const dialogue = {...framed, judge: (frame: Frame) => judgeReply(frame, framed.bytes)}
   return {work: (run) => exchange.run(run, dialogue)}
 }
 
 /** A reply can be the error of a service (ADR-32). */
-function judgeReply(frame: Frame, bytes: number): Verdict {
+function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
   if (frame.headersStart === frame.start) return bytes
   if (isNoResponders(frame)) return 'again'
   const headers = frame.headers.toString('latin1')
@@ -131,18 +131,18 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
   const {plan, client, member, id} = options
   const {connection, api} = client
   let [run, sent, now] = [0, 0, 0]
-  let received = new Received()
+  let received = new ReceivedNumbers()
   let isReached = false
   receiver?.failed.catch(client.fail)
   // Each client has its own subject.
   const subject = `${plan.subject}.${member.client}`
-  const template = templateOf(client, {...plan, subject}, bodyOf(options))
+  const template = createTemplate(client, {...plan, subject}, getBody(options))
   template.vary.push(
     ({body: bodyAt}) =>
       (block, at, index) =>
         writeMark(block, at + bodyAt, run, index - client.run!.share.first),
   )
-  const {frames, bytes} = framesOf(client, template, MAX_BLOCK)
+  const {frames, bytes} = createFrames(client, template, MAX_BLOCK)
   const inbound = receiver ?? client
   inbound.receive(plan.subjects === undefined ? subject : `${subject}.*`, {
     message({chunk, start, end}) {
@@ -211,7 +211,7 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
       run = runNumber(id, number)
       sent = 0
       now = 0
-      received = new Received()
+      received = new ReceivedNumbers()
     },
     async work(current) {
       await current.settle(send(current))

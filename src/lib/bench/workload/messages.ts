@@ -1,7 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError} from '../../errors.ts'
 import {encodeHeaders, parseHeaders} from '../../message/headers.ts'
-import {Frames, layout, type Message, type Vary, writeDigits} from '../../wire/frames.ts'
+import {Frames, layout, type FrameMessage, type Vary, writeDigits} from '../../wire/frames.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {BenchClient} from '../client.ts'
 import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan.ts'
@@ -16,23 +16,23 @@ export type Layout = {
 }
 
 /** A message, and functions that set the bytes in which its copies differ. */
-export type Template = {message: Message; vary: ((at: Layout) => Vary)[]}
+export type FrameTemplate = {message: FrameMessage; vary: ((at: Layout) => Vary)[]}
 
 /**
  * The template of the messages of a plan, whose subjects and message IDs can differ.
  *
  * @param headers additional headers, as `NAME:VALUE`
  */
-export function templateOf(
+export function createTemplate(
   client: BenchClient,
   plan: BenchmarkSettings,
   data: Uint8Array,
   {headers = [], ids = messageIds(client, plan)}: {headers?: string[]; ids?: MessageIds} = {},
-): Template {
+): FrameTemplate {
   const {subject = '', subjects, randomSubjects = false} = plan
   const block = encodeHeaders(parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]))
   const message = {subject, headers: block, data}
-  const vary: Template['vary'] = []
+  const vary: FrameTemplate['vary'] = []
   if (ids) vary.push((at) => ids.vary(at.headers, block!))
   if (subjects === undefined) return {message, vary}
   const order = subjectOrder(subjects, randomSubjects)
@@ -51,7 +51,7 @@ export function templateOf(
  * @param most how many operations are prepared at a time
  * @throws CliError if the message is too large for the server
  */
-export function framesOf(client: BenchClient, {message, vary}: Template, most?: number) {
+export function createFrames(client: BenchClient, {message, vary}: FrameTemplate, most?: number) {
   const bytes = message.data.length + (message.headers?.length ?? 0)
   checkSize(client, bytes)
   const at = layout(message)
@@ -88,7 +88,7 @@ export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
   return {
     header: `Nats-Msg-Id:${prefix}${'0'.repeat(RUN_DIGITS + NUMBER_DIGITS)}`,
     vary(start: number, headers: Uint8Array): Vary {
-      const end = start + endOf(headers, prefix, RUN_DIGITS + NUMBER_DIGITS)
+      const end = start + findDigitsEnd(headers, prefix, RUN_DIGITS + NUMBER_DIGITS)
       return (block, at, index) => {
         const {number, share} = client.run!
         writeDigits(block, at + end - NUMBER_DIGITS, RUN_DIGITS, number + 1)
@@ -99,7 +99,7 @@ export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
 }
 
 /** The end of the digits that follow `text` in a header block. */
-export const endOf = (headers: Uint8Array, text: string, digits: number): number =>
+export const findDigitsEnd = (headers: Uint8Array, text: string, digits: number): number =>
   Buffer.from(headers).indexOf(text) + text.length + digits
 
 /** Whether an answer means that there were no responders (ADR-4), for example while a stream has no leader. */
@@ -131,9 +131,9 @@ export function writeStamp(block: Buffer, at: number, {run, publisher, index, ti
 export const isStamp = (chunk: Buffer, start: number, end: number, run: number): boolean =>
   end - start >= STAMP_BYTES && chunk.readUInt32LE(start + 24) === MAGIC && chunk.readUInt32LE(start) === run
 
-export const publisherOf = (chunk: Buffer, start: number) => chunk.readUInt32LE(start + 4)
-export const indexOf = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 8)
-export const timeOf = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 16)
+export const readPublisher = (chunk: Buffer, start: number) => chunk.readUInt32LE(start + 4)
+export const readIndex = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 8)
+export const readTime = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 16)
 
 const MAGIC = 0x4e415453
 
@@ -145,7 +145,7 @@ export function runNumber(id: string, run: number): number {
 }
 
 /** The received messages of one publisher, in any order. */
-export class Received {
+export class ReceivedNumbers {
   count = 0
   private bits = new Uint8Array(1024)
 
@@ -169,7 +169,7 @@ export class Received {
  * The unanswered messages of a run, by their index from 0. Each has a number, which its answer contains. Typed arrays
  * store them, because an object for each message would be slow.
  */
-export class InFlight {
+export class SendTimes {
   /** All messages before this index are answered. */
   oldest = 0
   /** The next message to send. */

@@ -4,18 +4,18 @@ import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {
-  framesOf,
-  indexOf,
+  createFrames,
+  readIndex,
   isStamp,
-  publisherOf,
-  Received,
+  readPublisher,
+  ReceivedNumbers,
   runNumber,
-  type Template,
-  templateOf,
-  timeOf,
+  type FrameTemplate,
+  createTemplate,
+  readTime,
   writeStamp,
 } from './messages.ts'
-import {bodyOf, type Workload, type WorkloadOptions} from './workload.ts'
+import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /** When everything is published, messages that do not arrive within this time after the last one are lost. */
 const LOSS_TIMEOUT_MS = 2000
@@ -28,7 +28,7 @@ export function publishOrSubscribe(options: WorkloadOptions): Workload {
   const {plan, client, member, id} = options
   if (member.role === 'subscriber') return checkingSubscriber(options)
   let run = 0
-  const template = templateOf(client, plan, bodyOf(options))
+  const template = createTemplate(client, plan, getBody(options))
   template.vary.push(({body: bodyAt}) => (block, at, index) => {
     const {share, pace} = client.run!
     const own = index - share.first
@@ -46,7 +46,7 @@ export function publishOrSubscribe(options: WorkloadOptions): Workload {
 function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
   let [run, now, messages, bytes, last] = [0, 0, 0, 0, 0]
   /** The received messages of each publisher. */
-  let received = new Map<number, Received>()
+  let received = new Map<number, ReceivedNumbers>()
   let published: Map<number, number> | undefined
   const missing = () =>
     [...(published ?? [])].reduce(
@@ -58,16 +58,16 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
       if (!client.run || !isStamp(chunk, start, end, run)) return
       const {tally} = client.run
       if (now === 0) now = clock()
-      const publisher = publisherOf(chunk, start)
-      const from = received.get(publisher) ?? new Received()
+      const publisher = readPublisher(chunk, start)
+      const from = received.get(publisher) ?? new ReceivedNumbers()
       if (from.count === 0) received.set(publisher, from)
-      if (!from.add(indexOf(chunk, start))) {
+      if (!from.add(readIndex(chunk, start))) {
         tally.duplicates++
         return
       }
       messages++
       bytes += end - headersStart
-      tally.latencies.record(now - timeOf(chunk, start))
+      tally.latencies.record(now - readTime(chunk, start))
     },
     chunk() {
       if (!client.run || now === 0) return
@@ -118,7 +118,7 @@ type Group = {count: number; blocks: Buffer[]; size: number; since: number}
 /** `bench pub`: publishes as fast as the server accepts it, or at a rate. */
 export function publish(options: WorkloadOptions): Workload {
   const {plan, client} = options
-  return publisher(client, plan, templateOf(client, plan, bodyOf(options)))
+  return publisher(client, plan, createTemplate(client, plan, getBody(options)))
 }
 
 /**
@@ -128,11 +128,11 @@ export function publish(options: WorkloadOptions): Workload {
 function publisher(
   client: BenchClient,
   {sleep: pauseMs, rate, messages}: BenchmarkSettings,
-  template: Template,
+  template: FrameTemplate,
 ): Workload {
   // Preparing a large block takes longer than sending few messages. With a rate, few are due at a time.
   const maxBlock = pauseMs ? 1 : rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
-  const {frames, bytes} = framesOf(client, template, maxBlock)
+  const {frames, bytes} = createFrames(client, template, maxBlock)
   const spare: Buffer[] = []
 
   function write(group: Group, first: number, count: number): void {

@@ -1,6 +1,6 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {PullRequests, planRequest, readPin} from '../../jetstream/consume/request.ts'
-import type {Status} from '../../jetstream/consume/status.ts'
+import type {PullStatus} from '../../jetstream/consume/status.ts'
 import type {ConsumerConfig} from '../../jetstream/consumers.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -95,7 +95,7 @@ export class PullInbox {
   }
 
   /** Ends a request. Returns the number of messages that it did not deliver. */
-  end(status: Status): number {
+  end(status: PullStatus): number {
     const before = this.expected
     this.requests!.ended(status)
     return before - this.expected

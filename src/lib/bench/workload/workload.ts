@@ -4,10 +4,10 @@ import type {ConsumerConfig} from '../../jetstream/consumers.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
-import type {BenchmarkSettings, Member} from '../plan.ts'
+import type {BenchmarkSettings, GroupMember} from '../plan.ts'
 
 /** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */
-export type Facts = {
+export type WorkloadFacts = {
   /** The number of messages that can be read. */
   available?: number
   /** Sequences of the first and last message, and the number of messages on the subjects. */
@@ -31,15 +31,15 @@ export type WorkloadOptions = {
   payload?: Uint8Array
   client: BenchClient
   receiving?: Settings
-  member: Member
+  member: GroupMember
   id: string
-  facts: Facts
-  pool: Pool
+  facts: WorkloadFacts
+  pool: MessagePool
   warn(text: string): void
 }
 
 /** The body of the messages: the file of --payload, or zeros. */
-export const bodyOf = ({plan, payload}: WorkloadOptions): Uint8Array => payload ?? Buffer.alloc(plan.size)
+export const getBody = ({plan, payload}: WorkloadOptions): Uint8Array => payload ?? Buffer.alloc(plan.size)
 
 /** The work of one client, in all runs until its connection is closed. */
 export interface Workload {
@@ -66,7 +66,7 @@ export async function withPeriodicCheck(check: () => void, work: Promise<unknown
  * The number of messages that clients share, also in several threads. A client takes some of them, and gives back those
  * that it did not receive.
  */
-export class Pool {
+export class MessagePool {
   private readonly left: BigInt64Array
 
   /** @param memory 8 bytes */
@@ -98,8 +98,8 @@ export class Pool {
 }
 
 /** The stream or bucket of a benchmark, which is prepared before the clients start. */
-export type Setup = {
-  facts: Facts
+export type WorkloadSetup = {
+  facts: WorkloadFacts
   stream?: StreamConfig
   /** The number of messages that can be read, and where they are, for errors: `in stream ORDERS`. */
   available?: number

@@ -1,7 +1,7 @@
 import {decompress} from 'fzstd'
 import {tooLarge} from './limit.ts'
 import {computeChecksum} from './xxhash.ts'
-import {CHECKSUM_BYTES, type Frame, MAX_BLOCK_BYTES} from './zstd-frames.ts'
+import {CHECKSUM_BYTES, type ZstdFrame, MAX_BLOCK_BYTES} from './zstd-frames.ts'
 
 /*
  * Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it for each block. With
@@ -14,7 +14,7 @@ const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
 const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
 
 /** Decompresses a frame on Node 20, which has no zstd. @throws Error for damaged data, or more than `limit` bytes */
-export function decompressWithLibrary(frame: Frame, limit: number): Buffer {
+export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
   const {bytes, size, maxSize, hasChecksum} = frame
   // The library uses the space of a whole block for its literals.
   const length = (size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length
@@ -35,7 +35,7 @@ export function decompressWithLibrary(frame: Frame, limit: number): Buffer {
   return content
 }
 
-function decompressInto(output: Buffer, frame: Frame): Buffer {
+function decompressInto(output: Buffer, frame: ZstdFrame): Buffer {
   // The library compares the array with a number, which would convert all its bytes to text.
   const target = Object.assign(toPlainArray(output), {valueOf: () => 0})
   decompress(toPlainArray(appendMark(frame)), target)
@@ -51,7 +51,7 @@ function decompressInto(output: Buffer, frame: Frame): Buffer {
 /** The library is faster with these than with Buffers. */
 const toPlainArray = ({buffer, byteOffset, length}: Buffer) => new Uint8Array(buffer, byteOffset, length)
 
-function appendMark({bytes, lastBlock, hasChecksum}: Frame): Buffer {
+function appendMark({bytes, lastBlock, hasChecksum}: ZstdFrame): Buffer {
   const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)
   // The library skips the checksum without reading it.
   const marked = Buffer.allocUnsafe(bytes.length + LAST_BLOCK.length)

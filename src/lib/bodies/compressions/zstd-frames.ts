@@ -2,7 +2,7 @@ import {number} from '../../output/human.ts'
 import {MAX_FRAMES} from '../limits.ts'
 
 /** A frame of zstd (RFC 8878, 3.1.1). */
-export type Frame = {
+export type ZstdFrame = {
   bytes: Buffer
   /** The size of its content, if it declares one. */
   size?: number
@@ -29,8 +29,8 @@ const REPEATED_BYTE = 1
 const COMPRESSED = 2
 
 /** Finds the frames with content. @throws Error unless the body consists of complete frames */
-export function splitFrames(body: Buffer): Frame[] {
-  const frames: Frame[] = []
+export function splitFrames(body: Buffer): ZstdFrame[] {
+  const frames: ZstdFrame[] = []
   for (let at = 0; at < body.length; ) {
     const magic = readInteger(body, at, 4)
     if (magic >>> 4 === SKIPPABLE_MAGIC) {
@@ -48,7 +48,7 @@ export function splitFrames(body: Buffer): Frame[] {
   return frames
 }
 
-function readFrame(body: Buffer): Frame {
+function readFrame(body: Buffer): ZstdFrame {
   const {size, hasChecksum, length} = readHeader(body)
   let at = length
   let lastBlock = at

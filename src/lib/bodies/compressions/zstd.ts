@@ -2,7 +2,7 @@ import * as zlib from 'node:zlib'
 import type {Compression} from '../codec.ts'
 import {limited, tooLarge} from './limit.ts'
 import {decompressWithLibrary} from './zstd-fallback.ts'
-import {type Frame, splitFrames} from './zstd-frames.ts'
+import {type ZstdFrame, splitFrames} from './zstd-frames.ts'
 
 /** Absent before Node 22.15. */
 const {zstdCompressSync, zstdDecompressSync} = zlib as {
@@ -17,7 +17,7 @@ export const zstd: Compression = {
 }
 
 /** @throws Error for damaged data, or more than `limit` bytes */
-export function decompressFrames(frames: Frame[], limit: number): Buffer {
+export function decompressFrames(frames: ZstdFrame[], limit: number): Buffer {
   let left = limit
   const parts = frames.map((frame) => {
     const part = decompressFrame(frame, left)
@@ -28,7 +28,7 @@ export function decompressFrames(frames: Frame[], limit: number): Buffer {
   return parts.length === 1 && parts[0] ? parts[0] : Buffer.concat(parts)
 }
 
-function decompressFrame(frame: Frame, limit: number): Buffer {
+function decompressFrame(frame: ZstdFrame, limit: number): Buffer {
   if ((frame.size ?? 0) > limit) throw tooLarge()
   if (!zstdDecompressSync) return decompressWithLibrary(frame, limit)
   // Node refuses a limit of 0.

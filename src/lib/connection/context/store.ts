@@ -176,12 +176,12 @@ export async function selectContext(name: string): Promise<Context> {
   return context
 }
 
-export type Selection = {selected?: string; previous?: string}
+export type ContextSelection = {selected?: string; previous?: string}
 
-export const currentSelection = (): Selection => ({selected: selectedContext(), previous: previousContext()})
+export const currentSelection = (): ContextSelection => ({selected: selectedContext(), previous: previousContext()})
 
 /** Removes contexts, and restores an earlier selection if one of them is selected. */
-export async function removeTemporaryContexts(names: string[], {selected, previous}: Selection): Promise<void> {
+export async function removeTemporaryContexts(names: string[], {selected, previous}: ContextSelection): Promise<void> {
   await changing('remove temporary contexts', () => {
     const isSelected = names.includes(selectedContext() ?? '')
     for (const name of names) rmSync(contextPath(name), {force: true})

@@ -5,7 +5,7 @@ import {unreachable} from '../../jetstream/pages.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
 import {groupBy} from '../group.ts'
 import {type Copy, listLetters, originKey} from './copies.ts'
-import type {Place} from './places.ts'
+import type {CopyPlace} from './places.ts'
 
 const CONCURRENCY = 16
 
@@ -27,7 +27,7 @@ export class Consumers {
   }
 
   /** @param names the consumers to ask for if the user may not list them */
-  private async readStream({api, key, stream}: Place, names: Set<string>): Promise<void> {
+  private async readStream({api, key, stream}: CopyPlace, names: Set<string>): Promise<void> {
     if (stream.state.consumer_count === 0) return
     const {name} = stream.config
     const listing = await ifPermitted(listReachableConsumers(api, name))
@@ -46,12 +46,12 @@ export class Consumers {
   }
 
   /** The consumers that get a copy, including those with which servers copy it to other streams. */
-  findAll({key, subject}: Place): ConsumerInfo[] {
+  findAll({key, subject}: CopyPlace): ConsumerInfo[] {
     return [...new Set(this.byStream.get(key)?.overlapping(subject))]
   }
 
   /** The consumers of clients that get a copy. */
-  find(place: Place): ConsumerInfo[] {
+  find(place: CopyPlace): ConsumerInfo[] {
     return this.findAll(place).filter(({config}) => !config.sourcing && !config.direct)
   }
 }

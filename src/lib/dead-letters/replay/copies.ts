@@ -7,8 +7,8 @@ import {type Letter, messageKey, type Warn} from '../letters.ts'
 import {readMessages} from '../messages.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
-import {findFirstPosition, type Original, type Position, readOriginals} from './originals.ts'
-import type {Place, Places} from './places.ts'
+import {findFirstPosition, type Original, type OriginalPosition, readOriginals} from './originals.ts'
+import type {CopyPlace, Places} from './places.ts'
 import {findPublishSubject} from './subjects.ts'
 
 const CONCURRENCY = 100
@@ -21,7 +21,7 @@ export type Copy = {
   /** Bytes of the headers and body. */
   size: number
   /** The streams that store it. The first one acknowledges it. */
-  places: [Place, ...Place[]]
+  places: [CopyPlace, ...CopyPlace[]]
   /** The same message in each stream in which a consumer gave up on it. The copy has the content of the first. */
   originals: [Original, ...Original[]]
   /** Whether it has the subject of --to. */
@@ -89,7 +89,7 @@ function traceAll(places: Places, originals: Original[], to: string | undefined)
   })
 }
 
-function createId({sequence, time, subject}: Position, to: string | undefined): string {
+function createId({sequence, time, subject}: OriginalPosition, to: string | undefined): string {
   return `dead-letter:${sequence}:${isoTime(Math.floor(time))}:${subject}${to === undefined ? '' : `:${to}`}`
 }
 

@@ -6,15 +6,15 @@ import {toReceived} from '../../jetstream/read/direct-message.ts'
 import {getMessage} from '../../jetstream/read/get.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import {encodeHeaders} from '../../message/headers.ts'
-import {type Stored, toStored} from '../../stream/messages.ts'
+import {type StreamMessage, toStored} from '../../stream/messages.ts'
 import {type Letter, messageKey} from '../letters.ts'
-import {CLOCK_MS, type Found} from '../messages.ts'
-import type {Origin} from '../origin.ts'
-import type {Target} from '../remove.ts'
+import {CLOCK_MS, type LetterWithMessage} from '../messages.ts'
+import type {LetterOrigin} from '../origin.ts'
+import type {RemovalTarget} from '../remove.ts'
 import {copyHeaders, isInstruction} from './headers.ts'
 
 /** A message in a stream, without its content. */
-export type Position = {
+export type OriginalPosition = {
   config: StreamConfig
   sequence: Integer
   subject: string
@@ -24,9 +24,9 @@ export type Position = {
 }
 
 /** A message that consumers gave up on. */
-export type Original = Position & {
+export type Original = OriginalPosition & {
   letters: [Letter, ...Letter[]]
-  origin: Origin
+  origin: LetterOrigin
   /** Of the body. */
   digest: string
   /** Bytes of the headers and body, at least. */
@@ -36,7 +36,7 @@ export type Original = Position & {
   /** The names of headers that instruct the server. */
   instructions: string[]
   /** Set if an earlier run has taken it out of its stream. */
-  held?: Target
+  held?: RemovalTarget
 }
 
 /** A letter whose message cannot be read. */
@@ -45,7 +45,7 @@ export type Missing = {letter: Letter; problem: string}
 export const digestBody = (data: Uint8Array): string => createHash('sha256').update(data).digest('base64')
 
 /** Reads messages without keeping their bodies. Returns also the letters whose messages cannot be read. */
-export async function readOriginals(all: AsyncIterable<Found>) {
+export async function readOriginals(all: AsyncIterable<LetterWithMessage>) {
   const originals = new Map<string, Original>()
   const missing: Missing[] = []
   for await (const {letter, origin, message, held, problem} of all) {
@@ -58,7 +58,7 @@ export async function readOriginals(all: AsyncIterable<Found>) {
   return {originals: [...originals.values()], missing}
 }
 
-function describeMessage(config: StreamConfig, stored: Stored) {
+function describeMessage(config: StreamConfig, stored: StreamMessage) {
   const {headers = [], data} = stored.message
   // The space after the name of a header is optional.
   const headerBytes = (encodeHeaders(headers)?.length ?? 0) - headers.length
@@ -71,7 +71,7 @@ function describeMessage(config: StreamConfig, stored: Stored) {
   }
 }
 
-function toPosition(config: StreamConfig, {message, sequence, time}: Stored): Position {
+function toPosition(config: StreamConfig, {message, sequence, time}: StreamMessage): OriginalPosition {
   const position = {config, sequence, subject: message.subject, time}
   if (config.mirror) return {...position, source: {stream: config.mirror.name, sequence}}
 
@@ -88,7 +88,7 @@ function toPosition(config: StreamConfig, {message, sequence, time}: Stored): Po
  * @returns the first position of the message, and the number of steps to it
  */
 export async function findFirstPosition(routes: Routes, original: Original) {
-  let first: Position = original
+  let first: OriginalPosition = original
   const passed = new Set([first.config.name])
   while (first.source && !passed.has(first.source.stream)) {
     const {stream, sequence: seq} = first.source

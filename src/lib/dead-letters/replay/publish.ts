@@ -7,9 +7,9 @@ import {StreamPublisher} from '../../jetstream/publish/stream-publisher.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {HELD_STREAM, HeldMessages} from '../held.ts'
 import type {Letter, Warn} from '../letters.ts'
-import {type Found, readMessages} from '../messages.ts'
+import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
-import {checkMayRemove, removeMessage, type Target} from '../remove.ts'
+import {checkMayRemove, removeMessage, type RemovalTarget} from '../remove.ts'
 import {type Copy, listLetters, listStuck} from './copies.ts'
 import {copyHeaders} from './headers.ts'
 import {digestBody, type Original} from './originals.ts'
@@ -90,7 +90,7 @@ class Replay {
   /** The copies that were neither published nor refused yet. */
   private readonly waiting: Set<Copy>
   /** Where the originals are that were taken out of their streams. */
-  private readonly held = new Map<Original, Target>()
+  private readonly held = new Map<Original, RemovalTarget>()
   private hasFailed = false
 
   constructor(api: JetStreamApi, plan: Plan, context: Context) {
@@ -121,10 +121,10 @@ class Replay {
   }
 
   /** Reads messages again. Ends early after a failure. @throws Interrupted */
-  private async *readChunks<T>(items: T[], toOriginal: (item: T) => Original): AsyncGenerator<[T, Found][]> {
+  private async *readChunks<T>(items: T[], toOriginal: (item: T) => Original): AsyncGenerator<[T, LetterWithMessage][]> {
     const {warn, interrupt} = this.context
     const byLetter = new Map<Letter, T>(items.map((item) => [toOriginal(item).letters[0], item]))
-    let chunk: [T, Found][] = []
+    let chunk: [T, LetterWithMessage][] = []
     let bytes = 0
     let left = byLetter.size
     if (this.hasFailed) return
@@ -151,7 +151,7 @@ class Replay {
     await stream.prepare(first.origin, this.context.announcement)
     await checkMayRemove(this.api, HELD_STREAM, this.context.announcement)
 
-    const move = async ([original, {letter, message, held, problem}]: [Original, Found]) => {
+    const move = async ([original, {letter, message, held, problem}]: [Original, LetterWithMessage]) => {
       if (!message) throw new CliError(`cannot read message ${letter.sequence} of ${letter.stream}: ${problem}`)
       this.held.set(original, held ?? (await stream.add(letter, message)))
       await this.removeOriginal(original)
@@ -162,7 +162,7 @@ class Replay {
     }
   }
 
-  private async publish(chunk: [Copy, Found][]): Promise<void> {
+  private async publish(chunk: [Copy, LetterWithMessage][]): Promise<void> {
     const {unresolved} = this.result
     const ends = await readEnds(chunk.map(([copy]) => copy))
     const acks = await this.send(chunk)
@@ -186,7 +186,7 @@ class Replay {
   }
 
   /** Returns the acknowledgements, also if the connection is lost half-way. */
-  private async send(chunk: [Copy, Found][]): Promise<Map<Copy, PubAck>> {
+  private async send(chunk: [Copy, LetterWithMessage][]): Promise<Map<Copy, PubAck>> {
     const {unresolved} = this.result
     const acks = new Map<Copy, PubAck>()
     const publisher = new StreamPublisher<Item>(this.api, {

@@ -8,7 +8,7 @@ import {groupBy} from '../group.ts'
 import type {Warn} from '../letters.ts'
 import {Consumers} from './consumers.ts'
 import {type Copy, originKey} from './copies.ts'
-import type {Place} from './places.ts'
+import type {CopyPlace} from './places.ts'
 import {isCopy, searchStream} from './search.ts'
 
 const CONCURRENCY = 100
@@ -28,7 +28,7 @@ export async function readEnds(copies: Copy[]): Promise<Ends> {
 }
 
 /** The stream that acknowledges a copy, and those that can take it out of there. */
-function listSearched({places}: Copy): Place[] {
+function listSearched({places}: Copy): CopyPlace[] {
   const searched = new Set([places[0]])
   for (const {key, stream} of searched) {
     if (stream.config.retention === 'limits') continue
@@ -85,7 +85,7 @@ function followsOriginal({places: [entry], originals: [original]}: Copy): boolea
 
 /** Whether a consumer has received a copy that is no longer in the stream that has acknowledged it. */
 function wasReceived(copy: Copy, absent: Absent, before: Ends, consumers: {planned: Consumers; current: Consumers}) {
-  const hasDelivered = (place: Place, sequence: Integer) => {
+  const hasDelivered = (place: CopyPlace, sequence: Integer) => {
     if (place.stream.config.retention === 'limits') return false
     // A new consumer starts behind messages that it has never seen.
     const names = consumers.planned.findAll(place).map(({name}) => name)

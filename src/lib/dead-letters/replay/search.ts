@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../concurrent.ts'
 import {greatest, type Integer, least, minus, plus} from '../../integers.ts'
-import {idOf} from '../../jetstream/publish/in-flight.ts'
+import {getMessageId} from '../../jetstream/publish/in-flight.ts'
 import {getMessage, type StoredMessage, toMessage} from '../../jetstream/read/get.ts'
 import {readSlice} from '../../jetstream/read/reader.ts'
 import {decodeHeaders} from '../../message/headers.ts'
@@ -12,7 +12,7 @@ import type {Warn} from '../letters.ts'
 import {CLOCK_MS} from '../messages.ts'
 import {type Copy, originKey} from './copies.ts'
 import {digestBody} from './originals.ts'
-import type {Place} from './places.ts'
+import type {CopyPlace} from './places.ts'
 
 /** How many of the newest messages are searched with a consumer, and with a request for each. Both take seconds. */
 const MAX_READ = 1_000_000
@@ -20,12 +20,12 @@ const MAX_REQUESTED = 100_000
 const REQUESTS = 100
 
 /** A copy, and where to look for it. */
-export type Wanted = {copy: Copy; place: Place}
+export type WantedCopy = {copy: Copy; place: CopyPlace}
 type Range = {from: Integer; to: Integer}
 
-export function isCopy(stored: StoredMessage, {copy, place}: Wanted): boolean {
+export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolean {
   const message = toMessage(stored)
-  const isSame = stored.subject === place.subject && idOf(message) === copy.id
+  const isSame = stored.subject === place.subject && getMessageId(message) === copy.id
   return isSame && digestBody(message.data) === copy.originals[0].digest
 }
 
@@ -58,23 +58,23 @@ export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set
 }
 
 /** A copy is stored after its original. */
-function findLowestSequence({copy, place}: Wanted): Integer {
+function findLowestSequence({copy, place}: WantedCopy): Integer {
   const original = copy.originals.find((one) => originKey(one) === place.key)
   return original ? plus(original.sequence, 1) : place.stream.state.first_seq
 }
 
-const findEarliestTime = (wanted: Wanted[]) =>
+const findEarliestTime = (wanted: WantedCopy[]) =>
   wanted.reduce((time, {copy}) => Math.min(time, copy.originals[0].time - CLOCK_MS), Infinity)
 
 /** Finds copies in a part of a stream. @param wanted all for the same stream */
-export async function searchStream(wanted: [Wanted, ...Wanted[]], range: Range, warn: Warn): Promise<Copy[]> {
+export async function searchStream(wanted: [WantedCopy, ...WantedCopy[]], range: Range, warn: Warn): Promise<Copy[]> {
   if (range.from > range.to) return []
   const [{place}] = wanted
   const byId = groupBy(wanted, ({copy}) => copy.id)
   const filter = commonPattern(new Set(wanted.map((one) => one.place.subject)))
   const found: Copy[] = []
   const check = (stored: StoredMessage | undefined) => {
-    const candidates = stored ? byId.get(idOf(toMessage(stored)) ?? '') : undefined
+    const candidates = stored ? byId.get(getMessageId(toMessage(stored)) ?? '') : undefined
     for (const one of candidates ?? []) if (stored && isCopy(stored, one)) found.push(one.copy)
   }
 
@@ -86,7 +86,7 @@ export async function searchStream(wanted: [Wanted, ...Wanted[]], range: Range, 
 
   const sequences: Integer[] = []
   const message: Receiver['message'] = ({headers}, {sequence}) => {
-    if (headers.includes('dead-letter:') && byId.has(idOf({headers: decodeHeaders(headers)}) ?? '')) {
+    if (headers.includes('dead-letter:') && byId.has(getMessageId({headers: decodeHeaders(headers)}) ?? '')) {
       sequences.push(sequence)
     }
   }
@@ -98,7 +98,7 @@ export async function searchStream(wanted: [Wanted, ...Wanted[]], range: Range, 
 
 /** Reads messages without a consumer. The closer they are to each other, the more are requested at a time. */
 async function requestEach(
-  {api, stream}: Place,
+  {api, stream}: CopyPlace,
   filter: string,
   {from, to}: Range,
   take: (stored: StoredMessage) => void,

@@ -4,7 +4,7 @@ import type {StreamConfig} from '../../jetstream/streams.ts'
 import {covers} from '../../message/subject.ts'
 import {quote} from '../../secrets.ts'
 import {refuse} from '../problems.ts'
-import type {Position} from './originals.ts'
+import type {OriginalPosition} from './originals.ts'
 
 /**
  * Finds the subject on which a message must be published, so that its stream stores it under the same subject again.
@@ -13,7 +13,7 @@ import type {Position} from './originals.ts'
  * @param first where the message was stored first
  * @throws CliError if there is no such subject, or it is not known by which source the message came
  */
-export function findPublishSubject(routes: Routes, original: Position, first: Position): string {
+export function findPublishSubject(routes: Routes, original: OriginalPosition, first: OriginalPosition): string {
   const {config, subject} = original
   const isCopying = Boolean(config.mirror || config.sources?.length)
   if (!isCopying && !config.subject_transform) return subject

@@ -11,7 +11,7 @@ import {refuse} from '../problems.ts'
 import type {Consumers} from './consumers.ts'
 import {type Copy, originKey} from './copies.ts'
 import type {Original} from './originals.ts'
-import type {Place} from './places.ts'
+import type {CopyPlace} from './places.ts'
 
 const OTHER_SUBJECT = 'choose another subject with --to'
 
@@ -28,7 +28,7 @@ export function checkNoValues(originals: Original[]): void {
  * The streams that must store a copy: the one that acknowledges it, those of the consumers that gave up, and those that
  * take it out of one of these by a mirror or source.
  */
-export function listEssential(copy: Copy, consumers: Consumers): Place[] {
+export function listEssential(copy: Copy, consumers: Consumers): CopyPlace[] {
   const failed = copy.isRedirected ? [] : copy.originals.map(originKey)
   const essential = new Set(copy.places.filter((place, i) => i === 0 || failed.includes(place.key)))
   for (const place of essential) {
@@ -39,7 +39,7 @@ export function listEssential(copy: Copy, consumers: Consumers): Place[] {
   return [...essential]
 }
 
-const listFollowers = ({places}: Copy, {key}: Place) => places.filter(({source}) => source === key)
+const listFollowers = ({places}: Copy, {key}: CopyPlace) => places.filter(({source}) => source === key)
 
 /** @throws CliError if a stream would not keep a copy, or would take it for something other than a message */
 export async function checkTargets(copies: Copy[], consumers: Consumers): Promise<void> {
@@ -50,7 +50,7 @@ export async function checkTargets(copies: Copy[], consumers: Consumers): Promis
   await checkNoSchedules(new Set(copies.map(({places}) => places[0])))
 }
 
-function checkEntry({stream: {config}}: Place): void {
+function checkEntry({stream: {config}}: CopyPlace): void {
   const {name} = config
   if (isSystemStream(name) || config.allow_msg_counter) {
     throw refuse(`stream ${name} stores values, which the messages would change`, OTHER_SUBJECT)
@@ -66,7 +66,7 @@ function checkEntry({stream: {config}}: Place): void {
   }
 }
 
-function checkKeeps(copy: Copy, place: Place, consumers: Consumers): void {
+function checkKeeps(copy: Copy, place: CopyPlace, consumers: Consumers): void {
   const {config} = place.stream
   if (hasWildcard(place.subject)) {
     throw refuse(`the subject transform of stream ${config.name} has no predictable result`, OTHER_SUBJECT)
@@ -82,7 +82,7 @@ function checkKeeps(copy: Copy, place: Place, consumers: Consumers): void {
 }
 
 /** A message without a schedule ends the schedule of its subject (ADR-51). */
-function checkNoSchedules(places: Set<Place>): Promise<void> {
+function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
   const scheduling = [...places].filter(({stream}) => stream.config.allow_msg_schedules)
   return forEachConcurrently(scheduling, 100, async ({api, stream: {config}, subject}) => {
     const last = await getMessage(api, config.name, {last_by_subj: subject})

@@ -7,8 +7,8 @@ import {renderRecord} from '../../output/record.ts'
 import {quote} from '../../secrets.ts'
 import {describeProblem, METADATA, type Metadata} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'
-import {CHECKS, type Check, type Setting, SUITES} from './checks.ts'
-import type {Facts} from './facts.ts'
+import {CHECKS, type AuditCheck, type AuditSetting, SUITES} from './checks.ts'
+import type {AuditFacts} from './facts.ts'
 
 /** The outcomes in the order of the Go client, which writes their index. */
 const OUTCOMES = ['PASS', 'WARN', 'FAIL', 'SKIP'] as const
@@ -19,10 +19,10 @@ export type CheckInfo = {
   suite: string
   name: string
   description: string
-  configuration: {[key: string]: Setting & {key: string; check: string}}
+  configuration: {[key: string]: AuditSetting & {key: string; check: string}}
 }
 
-export const infoOf = ({suite, code, name, description, configuration = {}}: (typeof CHECKS)[number]): CheckInfo => ({
+export const describeCheck = ({suite, code, name, description, configuration = {}}: (typeof CHECKS)[number]): CheckInfo => ({
   code,
   suite,
   name,
@@ -56,12 +56,12 @@ export type Analysis = {
 }
 
 /** @param skip codes of checks, and names of suites */
-export function analyze(facts: Facts, metadata: Metadata, skip: string[], maxExamples: number): Analysis {
+export function analyze(facts: AuditFacts, metadata: Metadata, skip: string[], maxExamples: number): Analysis {
   const checks = CHECKS.map((check): Result => {
     const isSkipped = skip.includes(check.code) || skip.includes(check.suite)
     const [outcome, examples]: Checked = isSkipped ? ['SKIP', []] : run(check, facts)
     const index = OUTCOMES.indexOf(outcome)
-    return {check: infoOf(check), outcome: index, outcome_string: outcome, examples: firstOf({examples}, maxExamples)}
+    return {check: describeCheck(check), outcome: index, outcome_string: outcome, examples: firstOf({examples}, maxExamples)}
   })
   return {
     type: TYPE,
@@ -76,7 +76,7 @@ export function analyze(facts: Facts, metadata: Metadata, skip: string[], maxExa
 
 type Checked = [outcome: Outcome, examples: string[]]
 
-function run({configuration = {}, reads = 'variables of servers', ...check}: Check, facts: Facts): Checked {
+function run({configuration = {}, reads = 'variables of servers', ...check}: AuditCheck, facts: AuditFacts): Checked {
   if (!facts.parts.has(reads)) return ['SKIP', [`the archive has no ${reads}`]]
   const values = Object.entries(configuration).map(([name, {default: value, unit}]) => [
     name,

@@ -3,33 +3,33 @@ import type {Problem} from '../../output/findings.ts'
 import {bytes, counted, number} from '../../output/human.ts'
 import {busyServers, expiringCertificates, nearStorageLimits, offline, ofServers, slowConsumers} from '../rules.ts'
 import {describeSpace, isNear, type ServerFacts} from '../servers.ts'
-import {titleOf} from '../system.ts'
-import type {Facts, Part} from './facts.ts'
+import {formatStreamTitle} from '../system.ts'
+import type {AuditFacts, Part} from './facts.ts'
 
 // The checks of the Go client, with its codes, names and descriptions.
 
-export type Setting = {description: string; default: number; unit?: '%' | ''}
+export type AuditSetting = {description: string; default: number; unit?: '%' | ''}
 
 type Definition<Name extends string> = {
-  configuration?: {[name in Name]: Setting}
+  configuration?: {[name in Name]: AuditSetting}
   /** Without this part of an archive, the check is skipped. Defaults to the variables of servers. */
   reads?: Part
   /** The outcome of every problem. Without it, the severity of the problems decides. */
   outcome?: 'FAIL' | 'WARN'
   /** @param values the values of the configuration; percentages as shares from 0 to 1 */
-  find: (facts: Facts, values: {[name in Name]: number}) => Problem[]
+  find: (facts: AuditFacts, values: {[name in Name]: number}) => Problem[]
 }
 
-export type Check = Definition<string> & {code: string; name: string; description: string}
+export type AuditCheck = Definition<string> & {code: string; name: string; description: string}
 
 const check = <Name extends string = never>(
   code: string,
   name: string,
   description: string,
   definition: Definition<Name>,
-): Check => ({code, name, description, ...(definition as Definition<string>)})
+): AuditCheck => ({code, name, description, ...(definition as Definition<string>)})
 
-const percentage = (description: string, value = 90): Setting => ({description, default: value, unit: '%'})
+const percentage = (description: string, value = 90): AuditSetting => ({description, default: value, unit: '%'})
 
 const ofLimit = (what: string) => percentage(`Alerting threshold as a fraction of configured ${what} limit`)
 
@@ -111,7 +111,7 @@ const jetstream = [
           const highest = largest(before.map((other) => other.last))
           if (last >= highest * (1 - share)) return []
           const evidence = `${server} is at sequence ${number(last)}, others at ${number(highest)}`
-          return [{object: titleOf(stream), evidence}]
+          return [{object: formatStreamTitle(stream), evidence}]
         }),
       ),
   }),
@@ -122,7 +122,7 @@ const jetstream = [
     find: ({streams}, {subjects: max}) =>
       streams.flatMap((stream) => {
         const {subjects} = stream.usage ?? {subjects: 0}
-        return subjects > max ? [{object: titleOf(stream), evidence: counted(subjects, 'subject')}] : []
+        return subjects > max ? [{object: formatStreamTitle(stream), evidence: counted(subjects, 'subject')}] : []
       }),
   }),
   check('JETSTREAM_003', 'Stream Limits', 'Stream usage is below the configured limits', {
@@ -141,7 +141,7 @@ const jetstream = [
         }
         return (['bytes', 'consumers', 'messages'] as const).flatMap((what) => {
           const text = isNear(usage[what], shares[what]) && evidence[what]
-          return text ? [{object: titleOf(stream), evidence: text}] : []
+          return text ? [{object: formatStreamTitle(stream), evidence: text}] : []
         })
       }),
   }),
@@ -245,6 +245,6 @@ const server = [
   }),
 ]
 
-export const SUITES: {[suite: string]: Check[]} = {accounts, cluster, jetstream, leaf, meta, server}
+export const SUITES: {[suite: string]: AuditCheck[]} = {accounts, cluster, jetstream, leaf, meta, server}
 
 export const CHECKS = Object.entries(SUITES).flatMap(([suite, checks]) => checks.map((check) => ({suite, ...check})))

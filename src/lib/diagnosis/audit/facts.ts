@@ -14,7 +14,7 @@ export type Part = (typeof PARTS)[keyof typeof PARTS][number] | 'certificates' |
 /** Parts that are missing although there are answers, by the option that excluded them. */
 const EXCLUDED: {[option: string]: readonly Part[]} = {details: STORED, streams: STORED, consumers: ['consumers']}
 
-export type Facts = System & {
+export type AuditFacts = System & {
   parts: Set<Part>
   /** When the archive was gathered, in milliseconds since the epoch. */
   captured: number
@@ -24,7 +24,7 @@ export type Facts = System & {
   leaves: {server: string; name: string}[]
 }
 
-export async function readFacts(archive: Pick<Servers, 'ask'>, metadata: Metadata): Promise<Facts> {
+export async function readFacts(archive: Pick<Servers, 'ask'>, metadata: Metadata): Promise<AuditFacts> {
   const parts = new Set<Part>()
   const silent: Fault[] = metadata.problems.filter((problem) => problem.silent)
   const ask = async (question: Question, read: (answer: Answer) => void, found = partsOf(question)) => {
@@ -38,7 +38,7 @@ export async function readFacts(archive: Pick<Servers, 'ask'>, metadata: Metadat
   }
   const system = await readSystem(ask)
   if (system.servers.some(({certificates}) => certificates.length > 0)) parts.add('certificates')
-  const leaves: Facts['leaves'] = []
+  const leaves: AuditFacts['leaves'] = []
   await ask({kind: 'LEAFZ'}, ({server, data}) => {
     for (const {name} of conform(data.leafs, [{name: ''}])) leaves.push({server: server.name, name})
   })
@@ -54,12 +54,12 @@ type Ask = (question: Question, read: (answer: Answer) => void, parts?: Part[]) 
 const ACCOUNT = {client_connections: 0, decoded_jwt: {nats: {limits: {conn: 0, subs: 0}}}}
 
 /** Servers only report the limits of accounts with a JWT. */
-async function readLimits(ask: Ask): Promise<Facts['limits']> {
+async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
   const names = new Set<string>()
   await ask({kind: 'ACCOUNTZ'}, ({data}) => {
     for (const name of conform(data.accounts, [''])) names.add(name)
   })
-  const accounts = new Map<string, Facts['limits'][number]>()
+  const accounts = new Map<string, AuditFacts['limits'][number]>()
   for (const name of names) {
     const read = ({data}: Answer) => {
       const {client_connections: connections, decoded_jwt} = conform(data.account_detail, ACCOUNT)

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '../../concurrent.ts'
 import {toJson} from '../../json.ts'
 import {type Answer, type Fault, isFault, NO_ANSWER, type ServerInfo, STOPPED} from '../../system/answer.ts'
-import {describeProblem, METADATA_FILE, type Metadata, type Problem} from '../../system/archive-format.ts'
+import {describeProblem, METADATA_FILE, type Metadata, type ArchiveProblem} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'
 import {askServer, userInfo} from '../../system/requests.ts'
 import {KINDS, type Question} from '../../system/servers.ts'
@@ -18,7 +18,7 @@ export type Gathering = {
   scope: Scope
   /** Milliseconds to wait for each answer. */
   timeout: number
-  problems: Problem[]
+  problems: ArchiveProblem[]
   /** Other lines for the log. */
   notes: Set<string>
 }

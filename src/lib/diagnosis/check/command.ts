@@ -8,8 +8,8 @@ import {toJson} from '../../json.ts'
 import type {Text} from '../../output/gate.ts'
 import {quote} from '../../secrets.ts'
 import {delay} from '../../timer.ts'
-import {FORMATS, type Format, NAMESPACE, renderNagios, toRecord} from './render.ts'
-import {type Check, type CheckResult, CODES, levelOf, runAll, type Task} from './run.ts'
+import {FORMATS, type CheckFormat, NAMESPACE, renderNagios, toRecord} from './render.ts'
+import {type Check, type CheckResult, CODES, findWorstLevel, runAll, type Task} from './run.ts'
 
 const namespaceFlag = Flags.custom<string>({
   helpValue: 'NAME',
@@ -19,10 +19,10 @@ const namespaceFlag = Flags.custom<string>({
   },
 })
 
-export const outputFlags = (format: Format) =>
+export const outputFlags = (format: CheckFormat) =>
   withFallbacks(
     {
-      format: Flags.custom<Format>({options: [...FORMATS]})({helpValue: 'FORMAT', summary: 'Format of the result'}),
+      format: Flags.custom<CheckFormat>({options: [...FORMATS]})({helpValue: 'FORMAT', summary: 'Format of the result'}),
       namespace: namespaceFlag({summary: 'Prefix of Prometheus metrics'}),
       outfile: filterFlag('FILE', 'Write the result to a file instead of stdout'),
     },
@@ -56,7 +56,7 @@ export abstract class CheckCommand extends NatsCommand {
   static override contradictions = [{format: ['json' as const]}]
 
   /** An error in this program must not raise an alert about the checked object. */
-  protected override exitCodeOf({exitCode}: Described): number {
+  protected override toExitCode({exitCode}: Described): number {
     return exitCode > 128 ? exitCode : CODES.unknown
   }
 
@@ -67,7 +67,7 @@ export abstract class CheckCommand extends NatsCommand {
     for (;;) {
       const results = await runAll(tasks, this.globals.trace ? this.warn : undefined)
       const statuses = results.flatMap((result) => result.statuses)
-      const level = levelOf(statuses)
+      const level = findWorstLevel(statuses)
       const left = end - performance.now()
       if (level === 'ok' || left <= 0) return results
       const {text} = statuses.find((status) => status.level === level)!
@@ -83,8 +83,8 @@ export abstract class CheckCommand extends NatsCommand {
   protected async report<T extends object>(
     record: T,
     level: keyof typeof CODES,
-    {format, outfile}: {format: Format; outfile?: string},
-    renderers: {[format in Format]: () => Text | Promise<Text>},
+    {format, outfile}: {format: CheckFormat; outfile?: string},
+    renderers: {[format in CheckFormat]: () => Text | Promise<Text>},
   ): Promise<T | undefined> {
     const text = await renderers[this.jsonOutput ? 'json' : format]()
     if (outfile === undefined) this.log(text)
@@ -97,7 +97,7 @@ export abstract class CheckCommand extends NatsCommand {
 }
 
 /** Creates the base class of the command for a check. */
-export function commandOf<F extends Interfaces.FlagInput>(check: Check<F>) {
+export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<F>) {
   abstract class SingleCheck extends CheckCommand {
     static override flags = {...check.flags, ...commonFlags}
 
@@ -113,7 +113,7 @@ export function commandOf<F extends Interfaces.FlagInput>(check: Check<F>) {
       const record = toRecord(result)
       return this.report(
         record,
-        levelOf(result.statuses),
+        findWorstLevel(result.statuses),
         {format, outfile},
         {
           json: () => toJson(record, 2),

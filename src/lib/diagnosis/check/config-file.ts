@@ -1,7 +1,7 @@
 import type {Settings} from '../../connection/settings.ts'
 import {CliError, ExitCode} from '../../errors.ts'
 import {readNamedFile} from '../../files.ts'
-import {type Entry, type Flag, flagValue, validFields, YamlDocument} from '../../yaml.ts'
+import {type YamlEntry, type YamlFlag, flagValue, validFields, YamlDocument} from '../../yaml.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'
 import {jetstream} from './jetstream.ts'
@@ -9,7 +9,7 @@ import type {Check, Task} from './run.ts'
 import {meta, server} from './servers.ts'
 import {consumer, kv, message, stream} from './streams.ts'
 
-export type Job = Task & {name: string}
+export type CheckJob = Task & {name: string}
 
 /** In bytes; enough for thousands of checks. */
 const MAX_SIZE = 2 ** 20
@@ -30,7 +30,7 @@ export async function readChecks(path: string, findSettings: (context: string | 
 
   /** Checks of the same context share their settings, and thereby a connection. */
   const known = new Map<string | undefined, Promise<Settings>>()
-  const settingsOf = async (context: Entry | undefined): Promise<Settings | undefined> => {
+  const settingsOf = async (context: YamlEntry | undefined): Promise<Settings | undefined> => {
     const name = context && document.text(context, 'context')
     if (context && name === undefined) return undefined
     const settings = known.get(name) ?? findSettings(name)
@@ -42,7 +42,7 @@ export async function readChecks(path: string, findSettings: (context: string | 
     })
   }
 
-  const jobs: Job[] = []
+  const jobs: CheckJob[] = []
   const names: {name: string; at: number}[] = []
   for (const item of listed ? document.items(listed, 'checks', '- name: orders') : []) {
     const fields = document.entries(item, 'a check')
@@ -63,10 +63,10 @@ export async function readChecks(path: string, findSettings: (context: string | 
 }
 
 /** Reads the properties of a check, which are the flags of its command. @returns undefined if some are invalid */
-async function readProperties(document: YamlDocument, kind: keyof typeof KINDS, entry: Entry | undefined, at: number) {
+async function readProperties(document: YamlDocument, kind: keyof typeof KINDS, entry: YamlEntry | undefined, at: number) {
   const check: Check = KINDS[kind]
-  const properties = entry ? document.entries(entry, 'properties') : new Map<string, Entry>()
-  const flags = check.flags as unknown as {[name: string]: Flag & {required?: boolean; default?: unknown}}
+  const properties = entry ? document.entries(entry, 'properties') : new Map<string, YamlEntry>()
+  const flags = check.flags as unknown as {[name: string]: YamlFlag & {required?: boolean; default?: unknown}}
   document.checkKeys(properties, Object.keys(flags), `a check of kind ${kind}`)
   // oclif's type of flags includes `json`.
   const options: {[name: string]: unknown; json: undefined} = {json: undefined}

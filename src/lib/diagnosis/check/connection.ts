@@ -10,7 +10,7 @@ import {type Reply, Requester} from '../../message/requester.ts'
 import {checkSubject} from '../../message/subject.ts'
 import {dateTime, duration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
-import {alertFlags, demand, limitsOf, seconds, time, timed} from '../status.ts'
+import {alertFlags, demand, readLimits, seconds, time, timed} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}
@@ -33,9 +33,9 @@ export const connection = defineCheck({
     },
   ),
   prepare(options) {
-    const ofConnect = limitsOf(options, 'connect-warn', 'connect-critical', DEFAULTS)
-    const ofPing = limitsOf(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
-    const ofRequest = limitsOf(options, 'req-warn', 'req-critical', DEFAULTS)
+    const ofConnect = readLimits(options, 'connect-warn', 'connect-critical', DEFAULTS)
+    const ofPing = readLimits(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
+    const ofRequest = readLimits(options, 'req-warn', 'req-critical', DEFAULTS)
     return ready('Connection', async (target) => {
       const started = performance.now()
       const nc = await target.connect()
@@ -107,7 +107,7 @@ export const request = defineCheck({
     const patterns = parseHeaders(options['match-headers']).map(
       ([name, value]) => [name, readPattern('--match-headers', value)] as const,
     )
-    const ofTime = limitsOf(options, 'response-warn', 'response-critical')
+    const ofTime = readLimits(options, 'response-warn', 'response-critical')
     return ready(subject, async (target) => {
       if (target.settings.readOnly) throw new UsageError('not checked: requests are not sent in read-only mode')
       const {message, rtt} = await ask(await target.connection(), outgoing, target.timeout)
@@ -153,7 +153,7 @@ export const credential = defineCheck({
   },
   prepare(options) {
     const {credential: value} = options
-    const ofValidity = limitsOf(options, 'validity-warn', 'validity-critical', {isLow: true})
+    const ofValidity = readLimits(options, 'validity-warn', 'validity-critical', {isLow: true})
     return ready('Credential', async () => {
       const setting = {value, source: {from: 'flag' as const, name: '--credential'}}
       let expires: number | undefined

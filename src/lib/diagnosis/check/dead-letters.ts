@@ -6,7 +6,7 @@ import {checkName} from '../../jetstream/name.ts'
 import {type StreamInfo, streamSubjects} from '../../jetstream/streams.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted} from '../../output/human.ts'
-import {alertFlags, compare, countLimit, demand, limitsOf} from '../status.ts'
+import {alertFlags, compare, countLimit, demand, readLimits} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const deadLetters = defineCheck({
@@ -20,7 +20,7 @@ export const deadLetters = defineCheck({
     const {stream, consumer} = options
     if (stream !== undefined) checkName('stream', stream)
     if (consumer !== undefined) checkName('consumer', consumer)
-    const ofLetters = limitsOf(options, 'letters-warn', 'letters-critical')
+    const ofLetters = readLimits(options, 'letters-warn', 'letters-critical')
     const item = [stream, consumer].filter(Boolean).join('_') || 'Dead Letters'
     return ready(item, async (target) => {
       const api = await target.jetstream()

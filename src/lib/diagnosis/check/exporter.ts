@@ -5,10 +5,10 @@ import type {AddressInfo} from 'node:net'
 import {describeError} from '../../errors.ts'
 import {readNamedBytes} from '../../files.ts'
 import {counted} from '../../output/human.ts'
-import type {Job} from './config-file.ts'
-import {renderMetrics, type Sample} from './prometheus.ts'
-import type {Format} from './render.ts'
-import {summaryIn} from './render-text.ts'
+import type {CheckJob} from './config-file.ts'
+import {renderMetrics, type MetricSample} from './prometheus.ts'
+import type {CheckFormat} from './render.ts'
+import {renderSummaryAs} from './render-text.ts'
 import {type CheckResult, runAll} from './run.ts'
 
 type ExporterOptions = {
@@ -18,9 +18,9 @@ type ExporterOptions = {
   /** Files with the key and the certificate for HTTPS. */
   tls?: {key: string; cert: string}
   namespace?: string
-  format: Format
+  format: CheckFormat
   /** Reads the checks. @throws CliError for an invalid file */
-  load: () => Promise<Job[]>
+  load: () => Promise<CheckJob[]>
   log: (text: string) => void
 }
 
@@ -50,7 +50,7 @@ export async function startExporter({port, host, tls, namespace, format, load, l
 
   const metrics = async () => {
     const {results, duration} = await run()
-    const own: Sample[] = [
+    const own: MetricSample[] = [
       {name: 'exporter_scrape_duration_seconds', value: duration / 1000, help: 'Time that all checks took together'},
       {name: 'exporter_scrapes_total', value: scrapes, help: 'How often the checks were run', isCounter: true},
       {name: 'exporter_failures_total', value: failures, help: 'Checks that could not look', isCounter: true},
@@ -66,7 +66,7 @@ export async function startExporter({port, host, tls, namespace, format, load, l
     try {
       if (method !== 'GET' && method !== 'HEAD') send(405, 'only GET is supported')
       else if (path === '/metrics') send(200, await metrics(), 'text/plain; version=0.0.4; charset=utf-8')
-      else if (path === '/') send(200, `${await summaryIn((await run()).results, namespace)[format]()}`)
+      else if (path === '/') send(200, `${await renderSummaryAs((await run()).results, namespace)[format]()}`)
       else send(404, 'use /metrics for Prometheus, or / for text')
     } catch (error) {
       const {message} = describeError(error)

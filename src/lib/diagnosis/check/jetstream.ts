@@ -1,12 +1,12 @@
 import {count, duration, Flags, withFallbacks} from '../../flags.ts'
-import {type Integer, integerOf} from '../../integers.ts'
-import {peersOf} from '../../jetstream/cluster-info.ts'
+import {type Integer, readInteger} from '../../integers.ts'
+import {listPeers} from '../../jetstream/cluster-info.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
-import {type AccountInfo, accountInfo, tiersOf, type Usage} from '../../jetstream/requirements.ts'
+import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../jetstream/requirements.ts'
 import {listReachableStreams, listStreams, type StreamInfo} from '../../jetstream/streams.ts'
 import {bytes, counted, number} from '../../output/human.ts'
-import type {Limits, Verdict} from '../status.ts'
-import {alertFlags, compare, demand, followerOf, isOver, limitsOf, merged, percentLimit, shortList} from '../status.ts'
+import type {CheckLimits, CheckVerdict} from '../status.ts'
+import {alertFlags, compare, demand, readFollower, isOver, readLimits, merged, percentLimit, shortList} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}
@@ -35,10 +35,10 @@ export const jetstream = defineCheck({
   prepare(options) {
     const {'replica-seen-critical': silence = 5000, 'replica-lag-critical': lag = 200} = options
     const limits = {
-      memory: limitsOf(options, 'mem-warn', 'mem-critical', FULL),
-      storage: limitsOf(options, 'store-warn', 'store-critical', FULL),
-      streams: limitsOf(options, 'streams-warn', 'streams-critical'),
-      consumers: limitsOf(options, 'consumers-warn', 'consumers-critical'),
+      memory: readLimits(options, 'mem-warn', 'mem-critical', FULL),
+      storage: readLimits(options, 'store-warn', 'store-critical', FULL),
+      streams: readLimits(options, 'streams-warn', 'streams-critical'),
+      consumers: readLimits(options, 'consumers-warn', 'consumers-critical'),
     }
     return ready('JetStream', async (target) => {
       const api = await target.jetstream()
@@ -56,15 +56,15 @@ export const jetstream = defineCheck({
 })
 
 /** In percent of the limits of the account. */
-type UsageLimits = {memory: Limits; storage: Limits; streams: Limits; consumers: Limits}
+type UsageLimits = {memory: CheckLimits; storage: CheckLimits; streams: CheckLimits; consumers: CheckLimits}
 
 /**
  * Compares the JetStream usage of an account with its limits.
  *
  * @param streams all streams, if their consumers are to be checked
  */
-export function checkUsage(info: AccountInfo, streams: StreamInfo[] | undefined, limits: UsageLimits): Verdict {
-  const tiers = tiersOf(info)
+export function checkUsage(info: AccountInfo, streams: StreamInfo[] | undefined, limits: UsageLimits): CheckVerdict {
+  const tiers = listTiers(info)
   const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
   return merged([
     used('memory', info.memory, fullest(usages, 'memory'), limits.memory, bytes),
@@ -82,19 +82,19 @@ const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
 const most = (shares: Share[]): Share | undefined =>
   shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
 
-const limitOf = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) => integerOf(limits?.[name])
+const limitOf = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) => readInteger(limits?.[name])
 
 /** The usage of the tier that is closest to its limit. */
 const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share | undefined =>
-  most(usages.map((usage) => ({value: integerOf(usage[what]), limit: limitOf(usage, `max_${what}`)})))
+  most(usages.map((usage) => ({value: readInteger(usage[what]), limit: limitOf(usage, `max_${what}`)})))
 
 /** The stream that is closest to a limit on consumers: its own, or that of its tier or the account. */
 function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | undefined {
-  const tiers = new Map(tiersOf(info))
+  const tiers = new Map(listTiers(info))
   return most(
     streams.flatMap(({config, state}) => {
       const usage = tiers.size > 0 ? (tiers.get(`R${config.num_replicas}`) ?? {}) : info
-      const limits = [integerOf(config.max_consumers), limitOf(usage, 'max_consumers')]
+      const limits = [readInteger(config.max_consumers), limitOf(usage, 'max_consumers')]
       return limits.map((limit) => ({value: state.consumer_count, limit}))
     }),
   )
@@ -104,30 +104,30 @@ function used(
   name: string,
   total: Integer | undefined,
   share: Share | undefined,
-  limits: Limits,
+  limits: CheckLimits,
   show: (value: Integer) => string,
-): Verdict {
+): CheckVerdict {
   const value = share ? Number(percent(share).toFixed(2)) : 0
   const unit = show === bytes ? {unit: 'B' as const} : {}
   return {
     statuses: share ? compare(value, limits, `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`) : [],
     measures: [
-      {name, value: integerOf(total), ...unit, help: `JetStream ${name} in use`},
+      {name, value: readInteger(total), ...unit, help: `JetStream ${name} in use`},
       {name: `${name}_pct`, value, unit: '%', ...limits, help: `JetStream ${name} in use, in percent of the limit`},
     ],
   }
 }
 
 /** Checks the leaders and replicas of all streams. @param limits with the silence in milliseconds */
-export function checkReplicas(listing: Listing<StreamInfo>, limits: {lag: number; silence: number}): Verdict {
+export function checkReplicas(listing: Listing<StreamInfo>, limits: {lag: number; silence: number}): CheckVerdict {
   const clustered = listing.items.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) => clustered.filter(isWrong).map(({config}) => config.name)
-  const followers = ({cluster}: StreamInfo) => peersOf(cluster).map(followerOf)
+  const followers = ({cluster}: StreamInfo) => listPeers(cluster).map(readFollower)
   const streamsOver = (limit: 'lag' | 'silence') =>
     named((stream) => followers(stream).some((follower) => isOver(follower[limit], limits[limit])))
   const wrong = {
     'without a leader': [...unreachable(listing).map(([name]) => name), ...named(({cluster}) => !cluster?.leader)],
-    'with too few replicas': named(({config, cluster}) => peersOf(cluster).length + 1 < (config.num_replicas ?? 1)),
+    'with too few replicas': named(({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1)),
     'with a replica that is behind': streamsOver('lag'),
     'with a replica that is silent': streamsOver('silence'),
   }

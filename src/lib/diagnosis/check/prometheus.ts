@@ -1,24 +1,24 @@
 import {Counter, Gauge, Registry} from 'prom-client'
 import type {Integer} from '../../integers.ts'
-import {NAMESPACE, statusOf} from './render.ts'
-import {type CheckResult, CODES, levelOf} from './run.ts'
+import {NAMESPACE, formatStatus} from './render.ts'
+import {type CheckResult, CODES, findWorstLevel} from './run.ts'
 
 type Labels = {[name: string]: string}
 /** A value of a metric. A counter only goes up, and its name ends with `_total`. */
-export type Sample = {name: string; help: string; value: Integer; labels?: Labels; isCounter?: boolean}
+export type MetricSample = {name: string; help: string; value: Integer; labels?: Labels; isCounter?: boolean}
 
 /** Formats results for Prometheus. A new registry each time removes the values of earlier results. */
 export async function renderMetrics(
   results: CheckResult[],
   namespace = NAMESPACE,
-  more: Sample[] = [],
+  more: MetricSample[] = [],
 ): Promise<string> {
   const samples = [...results.flatMap(samplesOf), ...more]
   const registry = new Registry()
   const names = [...new Set(samples.map(({name}) => name))].sort()
   for (const name of names) {
     const same = samples.filter((sample) => sample.name === name)
-    const [{help, isCounter, labels = {}}] = same as [Sample]
+    const [{help, isCounter, labels = {}}] = same as [MetricSample]
     const settings = {name: `${namespace}_${name}`, help, labelNames: Object.keys(labels), registers: [registry]}
     const metric = isCounter ? new Counter(settings) : new Gauge(settings)
     for (const {labels = {}, value} of same) metric.inc(labels, Number(value))
@@ -26,7 +26,7 @@ export async function renderMetrics(
   return (await registry.metrics()).trimEnd().replaceAll('\n\n', '\n')
 }
 
-function samplesOf({name, suite, item, statuses, measures, isReached, duration}: CheckResult): Sample[] {
+function samplesOf({name, suite, item, statuses, measures, isReached, duration}: CheckResult): MetricSample[] {
   const labels: Labels = {item, ...(name === undefined ? {} : {check: name})}
   const ofMany = [
     {name: 'up', help: 'Whether the check could look', value: isReached ? 1 : 0, labels},
@@ -43,8 +43,8 @@ function samplesOf({name, suite, item, statuses, measures, isReached, duration}:
     {
       name: `${suite}_status_code`,
       help: `Nagios compatible status code for ${suite}`,
-      value: CODES[levelOf(statuses)],
-      labels: {...labels, status: statusOf(statuses)},
+      value: CODES[findWorstLevel(statuses)],
+      labels: {...labels, status: formatStatus(statuses)},
     },
   ]
 }

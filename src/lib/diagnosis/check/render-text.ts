@@ -4,8 +4,8 @@ import {join, type Styles, styled, styles, type Text} from '../../output/gate.ts
 import {bytes, duration, number} from '../../output/human.ts'
 import {renderTable} from '../../output/table.ts'
 import type {Level, Measure} from '../status.ts'
-import {type Format, renderNagiosSummary, statusOf, summaryOf} from './render.ts'
-import {type CheckResult, levelOf} from './run.ts'
+import {type CheckFormat, renderNagiosSummary, formatStatus, summarizeResults} from './render.ts'
+import {type CheckResult, findWorstLevel} from './run.ts'
 
 const painted = ({red, green, bold}: Styles, level: Level): Text => {
   const text = level.toUpperCase()
@@ -19,7 +19,7 @@ export async function renderText({item, statuses, measures}: CheckResult): Promi
     ...(found.length > 0 ? [renderTable('Status Detail', ['Status', 'Message'], found)] : []),
     ...(measures.length > 0 ? [measuresTable(measures)] : []),
   ]
-  return join([styled`${item}: ${painted(await styles(), levelOf(statuses))}`, ...tables], '\n\n')
+  return join([styled`${item}: ${painted(await styles(), findWorstLevel(statuses))}`, ...tables], '\n\n')
 }
 
 function measuresTable(measures: Measure[]): Text {
@@ -40,19 +40,19 @@ function inUnit(value: Integer, unit: Measure['unit']): string {
 async function renderSummary(results: CheckResult[]): Promise<Text> {
   const rows = results.map(({name = '', item, statuses}) => {
     const wrong = statuses.filter(({level}) => level !== 'ok').map(({text}) => text)
-    return [name, statusOf(statuses), item, wrong.join('\n')]
+    return [name, formatStatus(statuses), item, wrong.join('\n')]
   })
-  const {text} = summaryOf(results)
-  const status = painted(await styles(), levelOf(results.flatMap(({statuses}) => statuses)))
+  const {text} = summarizeResults(results)
+  const status = painted(await styles(), findWorstLevel(results.flatMap(({statuses}) => statuses)))
   return join([renderTable('Checks', ['Name', 'Status', 'Item', 'Message'], rows), styled`${status}: ${text}`], '\n\n')
 }
 
-export const summaryIn = (
+export const renderSummaryAs = (
   results: CheckResult[],
   namespace?: string,
-): {[format in Format]: () => Text | Promise<Text>} => ({
+): {[format in CheckFormat]: () => Text | Promise<Text>} => ({
   nagios: () => renderNagiosSummary(results),
-  json: () => toJson(summaryOf(results), 2),
+  json: () => toJson(summarizeResults(results), 2),
   text: () => renderSummary(results),
   prometheus: async () => (await import('./prometheus.ts')).renderMetrics(results, namespace),
 })

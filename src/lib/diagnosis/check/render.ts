@@ -1,17 +1,17 @@
 import type {Integer} from '../../integers.ts'
 import {counted, number} from '../../output/human.ts'
-import {isInverted, type Level, type Measure, type Status} from '../status.ts'
-import {type CheckResult, LEVELS, levelOf} from './run.ts'
+import {isInverted, type Level, type Measure, type CheckStatus} from '../status.ts'
+import {type CheckResult, LEVELS, findWorstLevel} from './run.ts'
 
 export const FORMATS = ['nagios', 'json', 'prometheus', 'text'] as const
-export type Format = (typeof FORMATS)[number]
+export type CheckFormat = (typeof FORMATS)[number]
 
 export const NAMESPACE = 'nats_server_check'
 
 /** `CRITICAL` */
-export const statusOf = (statuses: readonly Status[]): string => levelOf(statuses).toUpperCase()
+export const formatStatus = (statuses: readonly CheckStatus[]): string => findWorstLevel(statuses).toUpperCase()
 
-const textsOf = (statuses: readonly Status[], wanted: Level): string[] =>
+const textsOf = (statuses: readonly CheckStatus[], wanted: Level): string[] =>
   statuses.filter(({level}) => level === wanted).map(({text}) => text)
 
 export type CheckRecord = {
@@ -27,7 +27,7 @@ export function toRecord({name, suite, item, statuses, measures}: CheckResult): 
   const texts = LEVELS.map((level) => [level, textsOf(statuses, level)] as const)
   return {
     name,
-    status: statusOf(statuses),
+    status: formatStatus(statuses),
     check_suite: suite,
     check_name: item,
     ...Object.fromEntries(texts.filter(([, found]) => found.length > 0)),
@@ -38,14 +38,14 @@ export function toRecord({name, suite, item, statuses, measures}: CheckResult): 
 }
 
 /** Converts many results to JSON, with a summary: `12 checks: 1 critical, 11 ok`. */
-export function summaryOf(results: CheckResult[]) {
-  const levels = results.map(({statuses}) => levelOf(statuses))
+export function summarizeResults(results: CheckResult[]) {
+  const levels = results.map(({statuses}) => findWorstLevel(statuses))
   const counts = LEVELS.flatMap((level) => {
     const count = levels.filter((found) => found === level).length
     return count > 0 ? [`${number(count)} ${level}`] : []
   })
   return {
-    status: statusOf(results.flatMap(({statuses}) => statuses)),
+    status: formatStatus(results.flatMap(({statuses}) => statuses)),
     text: `${counted(results.length, 'check')}: ${counts.join(', ')}`,
     checks: results.map(toRecord),
   }
@@ -62,7 +62,7 @@ export const renderNagios = (result: CheckResult): string =>
 
 /** Formats many results: a summary, a line for each, and all measured values with the names of their checks. */
 export function renderNagiosSummary(results: CheckResult[]): string {
-  const {status, text} = summaryOf(results)
+  const {status, text} = summarizeResults(results)
   const data = results.flatMap(({name, measures}) =>
     measures.map((measure) => renderMeasure({...measure, name: labelOf(`${name}::${measure.name}`)})),
   )
@@ -76,7 +76,7 @@ const withData = (text: string, data: string[]) => (data.length > 0 ? `${text} |
 
 function headline({name, item, statuses}: CheckResult): string {
   const texts = LEVELS.flatMap((level) => textsOf(statuses, level).map((text) => `${LABELS[level]}:${text}`))
-  return inLine([statusOf(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '))
+  return inLine([formatStatus(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '))
 }
 
 /**

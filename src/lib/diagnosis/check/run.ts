@@ -5,13 +5,13 @@ import {closeConnection, openConnection} from '../../connection/connect.ts'
 import {withSystemLogin} from '../../connection/exec-login.ts'
 import type {Settings} from '../../connection/settings.ts'
 import {describeError} from '../../errors.ts'
-import {apiOver, type JetStreamApi} from '../../jetstream/api.ts'
+import {createApi, type JetStreamApi} from '../../jetstream/api.ts'
 import {goDuration} from '../../output/human.ts'
 import type {Servers} from '../../system/servers.ts'
 import {after} from '../../timer.ts'
-import type {Level, Status, Verdict} from '../status.ts'
+import type {Level, CheckStatus, CheckVerdict} from '../status.ts'
 
-export type CheckResult = Verdict & {
+export type CheckResult = CheckVerdict & {
   suite: string
   item: string
   name?: string
@@ -27,14 +27,14 @@ export const CODES = {ok: 0, warning: 1, critical: 2, unknown: 3} as const
 /** By importance: a warning matters more than an unknown status. */
 export const LEVELS: readonly Level[] = ['critical', 'warning', 'unknown', 'ok']
 
-export const levelOf = (statuses: readonly Status[]): Level =>
+export const findWorstLevel = (statuses: readonly CheckStatus[]): Level =>
   LEVELS.find((level) => statuses.some((status) => status.level === level)) ?? 'ok'
 
 /** Requests fail at the timeout with an error that names the cause, so the check waits a little longer. */
 const SLACK_MS = 250
 
 /** Runs a check within the timeout of the target. An unreachable, slow or hung server is a result as well. */
-async function runCheck({suite}: Check, {item, look}: Ready, target: Target): Promise<CheckResult> {
+async function runCheck({suite}: Check, {item, look}: Ready, target: CheckTarget): Promise<CheckResult> {
   const started = performance.now()
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
@@ -48,12 +48,12 @@ async function runCheck({suite}: Check, {item, look}: Ready, target: Target): Pr
   return {suite, item, ...outcome, duration: performance.now() - started}
 }
 
-type Outcome = Verdict & {isReached: boolean}
+type Outcome = CheckVerdict & {isReached: boolean}
 
 const failed = (level: Level, text: string): Outcome => ({statuses: [{level, text}], measures: [], isReached: false})
 
 /** Problems of the system are critical. After errors in settings or this program, its status is unknown. */
-function explained(error: unknown, {trace}: Target): Outcome {
+function explained(error: unknown, {trace}: CheckTarget): Outcome {
   const {message, stack} = describeError(error)
   if (stack) trace?.(stack)
   const isOurs = stack !== undefined || (error as Error).name === 'UsageError'
@@ -64,7 +64,7 @@ export type Ready = {
   /** The name of the checked object, `ORDERS`. */
   item: string
   /** @throws CliError when the object cannot be checked */
-  look(target: Target): Promise<Verdict>
+  look(target: CheckTarget): Promise<CheckVerdict>
 }
 export const ready = (item: string, look: Ready['look']): Ready => ({item, look})
 
@@ -86,7 +86,7 @@ const MAX_CONCURRENT = 10
 
 /** Runs checks in parallel, with one connection for equal settings. Returns the results in the order of the checks. */
 export async function runAll(tasks: readonly Task[], trace?: (text: string) => void): Promise<CheckResult[]> {
-  const targets = new Map<Settings, Target>()
+  const targets = new Map<Settings, CheckTarget>()
   const targetOf = (settings: Settings) => {
     const target = targets.get(settings) ?? createTarget(settings, trace)
     targets.set(settings, target)
@@ -107,7 +107,7 @@ export async function runAll(tasks: readonly Task[], trace?: (text: string) => v
 const CLOSE_MS = 250
 
 /** The shared connection of checks with the same settings. */
-export type Target = {
+export type CheckTarget = {
   settings: Settings
   /** Undefined without --trace. */
   trace?: (text: string) => void
@@ -121,7 +121,7 @@ export type Target = {
   close(): Promise<void>
 }
 
-function createTarget(settings: Settings, trace: Target['trace']): Target {
+function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTarget {
   const opened: Promise<NatsConnection>[] = []
   let shared: Promise<NatsConnection> | undefined
   let system: Promise<NatsConnection> | undefined
@@ -147,7 +147,7 @@ function createTarget(settings: Settings, trace: Target['trace']): Target {
     timeout: settings.timeout.value,
     connect,
     connection,
-    jetstream: async () => apiOver(await connection(), settings),
+    jetstream: async () => createApi(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('../../system/live.ts')
       const ofSystem = withSystemLogin(settings)

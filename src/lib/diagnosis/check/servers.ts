@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '../../errors.ts'
 import {bytes as bytesFlag, count, duration as durationFlag, Flags} from '../../flags.ts'
 import {bytes, counted, duration} from '../../output/human.ts'
 import {readMetaGroup} from '../../system/meta.ts'
-import {answersOf} from '../../system/servers.ts'
+import {collectAnswers} from '../../system/servers.ts'
 import {describeCertificate, readVariables, type ServerFacts} from '../servers.ts'
 import {
   alertFlags,
@@ -10,15 +10,15 @@ import {
   compare,
   demand,
   expectCount,
-  followerOf,
-  type Limits,
-  limitsOf,
+  readFollower,
+  type CheckLimits,
+  readLimits,
   percentLimit,
-  type Status,
+  type CheckStatus,
   seconds,
   time,
   timed,
-  type Verdict,
+  type CheckVerdict,
 } from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
@@ -40,29 +40,29 @@ export const server = defineCheck({
   prepare(options) {
     const {name} = options
     const limits = {
-      cpu: limitsOf(options, 'cpu-warn', 'cpu-critical'),
-      mem: limitsOf(options, 'mem-warn', 'mem-critical'),
-      connections: limitsOf(options, 'conn-warn', 'conn-critical'),
-      subscriptions: limitsOf(options, 'subs-warn', 'subs-critical'),
-      uptime: limitsOf(options, 'uptime-warn', 'uptime-critical', {isLow: true}),
-      certificates: limitsOf(options, 'tls-cert-warn', 'tls-cert-crit', {isLow: true}),
+      cpu: readLimits(options, 'cpu-warn', 'cpu-critical'),
+      mem: readLimits(options, 'mem-warn', 'mem-critical'),
+      connections: readLimits(options, 'conn-warn', 'conn-critical'),
+      subscriptions: readLimits(options, 'subs-warn', 'subs-critical'),
+      uptime: readLimits(options, 'uptime-warn', 'uptime-critical', {isLow: true}),
+      certificates: readLimits(options, 'tls-cert-warn', 'tls-cert-crit', {isLow: true}),
     }
     return ready(name, async (target) => {
       const question = {kind: 'VARZ' as const, select: {name}, expect: 1}
-      const {answers} = await answersOf(await target.servers(), question)
+      const {answers} = await collectAnswers(await target.servers(), question)
       return checkServer(readVariables(answers[0]!), limits, options)
     })
   },
 })
 
 export type ServerLimits = {
-  [what in 'cpu' | 'mem' | 'connections' | 'subscriptions' | 'uptime' | 'certificates']: Limits
+  [what in 'cpu' | 'mem' | 'connections' | 'subscriptions' | 'uptime' | 'certificates']: CheckLimits
 }
 
 export type Demands = {'js-required'?: boolean; 'auth-required'?: boolean; 'tls-required'?: boolean}
 
 /** Compares a server with limits. Limits for times are in milliseconds. */
-export function checkServer(server: ServerFacts, limits: ServerLimits, options: Demands): Verdict {
+export function checkServer(server: ServerFacts, limits: ServerLimits, options: Demands): CheckVerdict {
   const {cpu, memory, subscriptions, uptime, authRequired, tlsRequired} = server
   const connections = server.connections.used
   return {
@@ -87,12 +87,12 @@ export function checkServer(server: ServerFacts, limits: ServerLimits, options: 
   }
 }
 
-const hasLimit = ({warn, critical}: Limits) => Boolean(warn || critical)
+const hasLimit = ({warn, critical}: CheckLimits) => Boolean(warn || critical)
 
-const demanded = (isWanted: boolean | undefined, isThere: boolean, what: string, how = 'required'): Status[] =>
+const demanded = (isWanted: boolean | undefined, isThere: boolean, what: string, how = 'required'): CheckStatus[] =>
   isWanted ? [demand(isThere, isThere ? `${what} ${how}` : `${what} not ${how}`)] : []
 
-function checkCertificates({certificates, version, time}: ServerFacts, limits: Limits): Status[] {
+function checkCertificates({certificates, version, time}: ServerFacts, limits: CheckLimits): CheckStatus[] {
   if (certificates.length === 0)
     return [demand(false, `the server does not report its certificates (version ${version})`)]
   return certificates.map((certificate) => {
@@ -115,7 +115,7 @@ export const meta = defineCheck({
       // Do not wait long for all members: the leader reports the state of those that do not answer.
       const maxSilence = target.timeout / 4
       const {leader, replicas} = await readMetaGroup(await target.servers(), {domain, maxSilence}).catch(suggestDomain)
-      const {statuses, lagged, inactive} = checkFollowers('server', replicas.map(followerOf), {lag, silence})
+      const {statuses, lagged, inactive} = checkFollowers('server', replicas.map(readFollower), {lag, silence})
       const offline = replicas.filter((peer) => peer.offline)
       const outdated = replicas.filter(({current}) => current === false)
       const size = replicas.length + 1

@@ -2,7 +2,7 @@ import {allInOrder} from '../../concurrent.ts'
 import {isDenied} from '../../errors.ts'
 import {Flags, readPattern, text, withFallbacks} from '../../flags.ts'
 import {explainFailure} from '../../jetstream/api.ts'
-import {Bucket, operationOf} from '../../jetstream/bucket/keys.ts'
+import {Bucket, readOperation} from '../../jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '../../jetstream/bucket/kind.ts'
 import {consumerInfo} from '../../jetstream/consumers.ts'
 import {checkName} from '../../jetstream/name.ts'
@@ -11,7 +11,7 @@ import {streamInfo} from '../../jetstream/streams.ts'
 import {checkSubject} from '../../message/subject.ts'
 import {counted, duration, serverClock} from '../../output/human.ts'
 import {consumerFlags, monitorConsumer, monitorStream, streamFlags} from '../monitor.ts'
-import {alertFlags, compare, countLimit, demand, limitsOf, type Status, seconds, time, timed} from '../status.ts'
+import {alertFlags, compare, countLimit, demand, readLimits, type CheckStatus, seconds, time, timed} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const stream = defineCheck({
@@ -57,7 +57,7 @@ export const kv = defineCheck({
     const {bucket: name, key} = options
     checkBucket(name)
     if (key !== undefined) checkSubject(key, '--key')
-    const ofValues = limitsOf(options, 'values-warn', 'values-critical', {})
+    const ofValues = readLimits(options, 'values-warn', 'values-critical', {})
     return ready(name, async (target) => {
       const api = await target.jetstream()
       const info = await bucketInfo(api, KV, name)
@@ -65,7 +65,7 @@ export const kv = defineCheck({
       const {messages, bytes} = info.state
       const stored =
         key === undefined ? undefined : await getMessage(api, bucket.stream, {last_by_subj: bucket.subject(key)})
-      const isFound = stored !== undefined && operationOf(toMessage(stored).headers).operation === 'PUT'
+      const isFound = stored !== undefined && readOperation(toMessage(stored).headers).operation === 'PUT'
       return {
         statuses: [
           demand(true, `bucket ${name}`),
@@ -99,7 +99,7 @@ export const message = defineCheck({
     checkName('stream', stream)
     checkSubject(subject, '--subject', {wildcards: true})
     const pattern = readPattern('--content', content)
-    const ofAge = limitsOf(options, 'age-warn', 'age-critical')
+    const ofAge = readLimits(options, 'age-warn', 'age-critical')
     return ready('Stream Message', async (target) => {
       const api = await target.jetstream()
       const [now, stored] = await allInOrder([
@@ -114,7 +114,7 @@ export const message = defineCheck({
       if (time === undefined)
         return {statuses: [demand(false, 'the body is not a time in seconds since 1970')], measures: [size]}
       const age = now - time
-      const statuses: Status[] = [
+      const statuses: CheckStatus[] = [
         ...(ofAge.warn || ofAge.critical ? [timed(`${duration(Math.max(0, age))} old`, age, ofAge)] : []),
         ...(pattern && !pattern.test(body) ? [demand(false, `the body does not match ${pattern.source}`)] : []),
       ]

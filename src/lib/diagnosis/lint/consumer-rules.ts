@@ -4,7 +4,7 @@ import {overlap} from '../../message/subject.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../output/human.ts'
 import {formatNanoseconds} from '../../units.ts'
 import {shortList} from '../status.ts'
-import {type Consumer, command, type Find, filtersOf, type LintProblem, type Rule, rule, type Setup} from './setup.ts'
+import {type Consumer, command, type Find, listFilters, type LintProblem, type Rule, rule, type LintSetup} from './setup.ts'
 
 /** Defaults of the server; the wait in nanoseconds. */
 const ACK_WAIT = 30e9
@@ -18,7 +18,7 @@ const ofConsumers = (
   severity: Rule['severity'],
   title: string,
   why: string,
-  find: (consumer: Consumer, stream: Setup['stream'], options: Parameters<Find>[1]) => Found,
+  find: (consumer: Consumer, stream: LintSetup['stream'], options: Parameters<Find>[1]) => Found,
 ): Rule =>
   rule(severity, title, why, ({stream, consumers}, options) =>
     consumers.flatMap((consumer) => {
@@ -32,7 +32,7 @@ const ofConsumers = (
 
 /** Returns the flags that create a consumer with the same filters, ack wait and limits. */
 function flagsOf({config}: Pick<Consumer, 'config'>): string[] {
-  const wanted = filtersOf({config})
+  const wanted = listFilters({config})
   return [
     ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
     ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
@@ -50,7 +50,7 @@ export const CONSUMER_RULES = {
     'Consumers with subjects that their stream does not store',
     'They never receive a message.',
     (consumer, {config}) => {
-      const [wanted, stored] = [filtersOf(consumer), config.subjects]
+      const [wanted, stored] = [listFilters(consumer), config.subjects]
       const isKnown = !config.mirror.name && config.sources.length === 0 && !config.subject_transform.dest
       // The consumer still has messages from before a change of the stream.
       const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0

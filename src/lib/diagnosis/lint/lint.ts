@@ -10,7 +10,7 @@ import {type Finding, type Problem, renderFindings, type Severity, worstFirst} f
 import type {Text} from '../../output/gate.ts'
 import {counted} from '../../output/human.ts'
 import {maskUrls} from '../../secrets.ts'
-import {answersOf, describeFaults, type Servers} from '../../system/servers.ts'
+import {collectAnswers, describeFaults, type Servers} from '../../system/servers.ts'
 import {openMonitoring} from '../rules.ts'
 import {readVariables} from '../servers.ts'
 import {
@@ -30,7 +30,7 @@ const ALL = {...OF_ACCOUNT, ...SERVER_RULES}
 export const RULE_NAMES = Object.keys(ALL) as RuleName[]
 
 /** The result of `lint --json`. */
-export type Report = {
+export type LintReport = {
   status: 'ok' | Severity
   /** Critical ones first. */
   findings: (Finding & {check: RuleName; title: string; why: string})[]
@@ -41,7 +41,7 @@ export type Report = {
   servers: number
 }
 /** `missing` are streams and consumers that could not be listed, `unchecked` other reasons for incomplete checks. */
-type Result = {report: Report; missing?: string[]; unchecked: string[]}
+type Result = {report: LintReport; missing?: string[]; unchecked: string[]}
 
 type Options = {
   stream?: string
@@ -72,7 +72,7 @@ export async function lint(api: JetStreamApi, servers: () => Promise<Servers>, o
 async function lintStreams(api: JetStreamApi, options: Options & {checks: AccountRule[]}): Promise<Result> {
   const {stream, checks} = options
   const rules = checks.filter((check): check is StreamRule => check in RULES)
-  const findings: Report['findings'] = []
+  const findings: LintReport['findings'] = []
   const reports: string[] = []
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
     api,
@@ -114,7 +114,7 @@ async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: s
 }
 
 async function lintServers(servers: Servers, options: Options): Promise<Result> {
-  const {answers, faults} = await answersOf(servers, {kind: 'VARZ'})
+  const {answers, faults} = await collectAnswers(servers, {kind: 'VARZ'})
   const problems = openMonitoring({servers: answers.map(readVariables)})
   const findings = problems.map((problem) => findingOf('monitoring', problem, options))
   const checks = options.checks.filter((check) => check in SERVER_RULES)
@@ -130,16 +130,16 @@ function findingOf(check: RuleName, {fix, ...problem}: Problem & Pick<LintProble
 
 /** Sorts findings by severity, check and name. */
 function reportOf(
-  found: Report['findings'],
+  found: LintReport['findings'],
   checks: RuleName[],
-  seen: Pick<Report, 'streams' | 'consumers' | 'servers'>,
-): Report {
+  seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
+): LintReport {
   const byName = found.toSorted((a, b) => (a.object < b.object ? -1 : 1))
   const findings = worstFirst(checks.flatMap((check) => byName.filter((finding) => finding.check === check)))
   return {status: findings[0]?.severity ?? 'ok', findings, checks, ...seen}
 }
 
-export function renderReport({findings, checks, streams, consumers, servers}: Report): Promise<Text> {
+export function renderReport({findings, checks, streams, consumers, servers}: LintReport): Promise<Text> {
   const objects =
     servers > 0 ? [counted(servers, 'server')] : [counted(streams, 'stream'), counted(consumers, 'consumer')]
   // The titles include the names for --skip.

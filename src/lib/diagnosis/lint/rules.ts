@@ -2,7 +2,7 @@ import type {ConsumerInfo} from '../../jetstream/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../jetstream/streams.ts'
 import type {Severity} from '../../output/findings.ts'
 import {CONSUMER_RULES} from './consumer-rules.ts'
-import {type LintProblem, type Rule, type Setup, setupOf} from './setup.ts'
+import {type LintProblem, type Rule, type LintSetup, createLintSetup} from './setup.ts'
 import {STATE_RULES} from './state-rules.ts'
 import {STREAM_RULES} from './stream-rules.ts'
 
@@ -58,7 +58,7 @@ export type StreamProblem = LintProblem & {check: StreamRule; severity: Severity
  *
  * @param idle milliseconds after which an unused consumer is a problem
  */
-export function findProblems(setup: Setup, checks: StreamRule[], {idle = Infinity} = {}): StreamProblem[] {
+export function findProblems(setup: LintSetup, checks: StreamRule[], {idle = Infinity} = {}): StreamProblem[] {
   // The configuration of a sealed stream is final.
   const useful = setup.stream.config.sealed ? checks.filter((check) => check in STATE_RULES) : checks
   const found = useful.flatMap((check) => {
@@ -76,14 +76,14 @@ const ALWAYS_WRONG: StreamRule[] = ['even-replicas', 'tokens', 'ack-pending']
 /** Warnings about the configuration of a stream. With `before`, only those that the change caused. */
 export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
   const known = before ? streamAdvice(before) : []
-  return adviceOn(setupOf(info, [])).filter((advice) => !known.includes(advice))
+  return adviceOn(createLintSetup(info, [])).filter((advice) => !known.includes(advice))
 }
 
 /** Warnings about the configuration of a consumer. */
 export const consumerAdvice = (info: ConsumerInfo): string[] =>
-  adviceOn(setupOf(readStreamInfo({config: {name: info.stream_name}}), [info]))
+  adviceOn(createLintSetup(readStreamInfo({config: {name: info.stream_name}}), [info]))
 
-const adviceOn = (setup: Setup): string[] =>
+const adviceOn = (setup: LintSetup): string[] =>
   findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
     const object = [setup.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
     return `WARNING: ${object} ${evidence}. ${RULES[check].why}`

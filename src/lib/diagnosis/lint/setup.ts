@@ -7,7 +7,7 @@ import type {Orphan} from '../../object/contents.ts'
 import type {CheckText, Problem, Severity} from '../../output/findings.ts'
 import {pick} from '../../system/conform.ts'
 import {monitorConsumer, monitorStream} from '../monitor.ts'
-import type {Verdict} from '../status.ts'
+import type {CheckVerdict} from '../status.ts'
 
 const TRANSFORM = {src: '', dest: ''}
 /** A mirror or source. */
@@ -36,7 +36,7 @@ export const STREAM = {
   state: {messages: 0, bytes: 0, num_subjects: 0, consumer_count: 0, first_ts: '', last_ts: ''},
   cluster: {name: '', leader: ''},
 }
-export type Stream = typeof STREAM
+export type LintedStream = typeof STREAM
 
 const PROGRESS = {consumer_seq: 0, stream_seq: 0, last_active: ''}
 
@@ -85,8 +85,8 @@ export type Twin = {
 export type StateProblem = Omit<HealthProblem, 'check'> & {check: HealthCheck | 'thresholds'; consumer?: string}
 
 /** A stream with everything that the rules need. */
-export type Setup = {
-  stream: Stream
+export type LintSetup = {
+  stream: LintedStream
   consumers: Consumer[]
   /** Problems in the present state of the stream and its consumers. */
   health: StateProblem[]
@@ -97,17 +97,17 @@ export type Setup = {
   domain: string
 }
 
-const alertsIn = ({statuses}: Verdict): StateProblem[] =>
+const alertsIn = ({statuses}: CheckVerdict): StateProblem[] =>
   statuses.flatMap(({level, text: evidence}) =>
     level === 'ok' ? [] : [{check: 'thresholds', severity: level === 'critical' ? level : 'warning', evidence}],
   )
 
 /** @param more facts that the server does not report with the stream */
-export function setupOf(
+export function createLintSetup(
   info: StreamInfo,
   consumers: ConsumerInfo[],
-  more: Partial<Pick<Setup, 'twins' | 'orphans' | 'domain'>> = {},
-): Setup {
+  more: Partial<Pick<LintSetup, 'twins' | 'orphans' | 'domain'>> = {},
+): LintSetup {
   const own = consumers.filter(({config}) => !config.sourcing)
   const ofConsumers = own.flatMap((consumer) =>
     [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
@@ -116,7 +116,7 @@ export function setupOf(
     })),
   )
   return {
-    stream: pick(info as unknown as Stream, STREAM),
+    stream: pick(info as unknown as LintedStream, STREAM),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
     health: [...streamProblems(info), ...alertsIn(monitorStream(info)), ...ofConsumers],
     twins: [],
@@ -133,7 +133,7 @@ export type LintProblem = Omit<Problem, 'object'> & {
 }
 
 /** @param idle milliseconds after which an unused consumer is a problem */
-export type Find = (setup: Setup, options: {idle: number}) => LintProblem[]
+export type Find = (setup: LintSetup, options: {idle: number}) => LintProblem[]
 
 /** A rule, with the problem that it finds and its effect. Critical problems lose messages or process them twice. */
 export type Rule = Required<CheckText> & {severity: Severity; find: Find}
@@ -141,7 +141,7 @@ export type Rule = Required<CheckText> & {severity: Severity; find: Find}
 export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({severity, title, why, find})
 
 /** The subject filters of a consumer; empty if it receives everything. */
-export const filtersOf = ({config: {filter_subject: one, filter_subjects: many}}: Pick<Consumer, 'config'>) =>
+export const listFilters = ({config: {filter_subject: one, filter_subjects: many}}: Pick<Consumer, 'config'>) =>
   one ? [one] : many
 
 /** Creates the words of a command. Names with a leading dash follow `--`. */

@@ -1,4 +1,4 @@
-import {bucketOf, OBJECT} from '../../jetstream/bucket/kind.ts'
+import {toBucketName, OBJECT} from '../../jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '../../jetstream/config/stream-fields.ts'
 import {isNearLimit} from '../../jetstream/stream-health.ts'
 import {toJson} from '../../json.ts'
@@ -6,8 +6,8 @@ import {covers, overlap} from '../../message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
 import {formatNanoseconds} from '../../units.ts'
-import type {Consumer, LintProblem, Rule, Setup, Stream} from './setup.ts'
-import {command, filtersOf, ORIGIN, rule} from './setup.ts'
+import type {Consumer, LintProblem, Rule, LintSetup, LintedStream} from './setup.ts'
+import {command, listFilters, ORIGIN, rule} from './setup.ts'
 
 /** Recommended by the NATS documentation. */
 const MAX_TOKENS = 16
@@ -21,7 +21,7 @@ const GIB = 2 ** 30
 const ofStream = (
   title: string,
   why: string,
-  find: (stream: Stream, setup: Setup) => [evidence: string, ...flags: string[]] | undefined,
+  find: (stream: LintedStream, setup: LintSetup) => [evidence: string, ...flags: string[]] | undefined,
 ): Rule =>
   rule('warning', title, why, (setup) => {
     const [evidence, ...flags] = find(setup.stream, setup) ?? []
@@ -29,7 +29,7 @@ const ofStream = (
   })
 
 const subjectsOf = (consumer: Consumer) => {
-  const filters = filtersOf(consumer)
+  const filters = listFilters(consumer)
   return filters.length > 0 ? filters : ['>']
 }
 
@@ -37,7 +37,7 @@ const subjectsOf = (consumer: Consumer) => {
 function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintProblem['fix'] {
   const others = subjectsOf(other)
   const isShared = (subject: string) => others.some((one) => overlap(subject, one))
-  const [shared, own] = [subjectsOf(consumer).filter(isShared), filtersOf(consumer).filter((one) => !isShared(one))]
+  const [shared, own] = [subjectsOf(consumer).filter(isShared), listFilters(consumer).filter((one) => !isShared(one))]
   if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
   const names = [stream, consumer.name]
   return [
@@ -46,7 +46,7 @@ function withoutShared(stream: string, consumer: Consumer, other: Consumer): Lin
 }
 
 /** Finds two sources that copy the same messages from a stream. The server only refuses equal filters. */
-function doubled({config: {name, sources}}: Stream): LintProblem[] {
+function doubled({config: {name, sources}}: LintedStream): LintProblem[] {
   const read = sources.map((source) => conform(source as unknown, ORIGIN))
   for (const [i, one] of read.entries())
     for (const [j, other] of read.entries()) {
@@ -77,7 +77,7 @@ function spanning(one: string, other: string): string {
 }
 
 /** Finds messages that the stream copies from another domain, although a stream of its own domain stores them, too. */
-const twice = ({twins, domain}: Setup): LintProblem[] =>
+const twice = ({twins, domain}: LintSetup): LintProblem[] =>
   twins.map(({subject, origin, domain: there, store: {name, subjects}}) => {
     const apart = subjects.map((own) => (overlap(own, subject) ? `${domain}.${own}` : own))
     return {
@@ -213,7 +213,7 @@ export const STREAM_RULES = {
     'Object stores with chunks of interrupted uploads',
     'They use storage but belong to no object.',
     ({stream, orphans}) => {
-      const bucket = bucketOf(OBJECT, stream.config.name)
+      const bucket = toBucketName(OBJECT, stream.config.name)
       if (bucket === undefined || orphans.length === 0) return []
       const chunks = orphans.reduce((sum, orphan) => sum + orphan.chunks, 0)
       const size = orphans.reduce((sum, orphan) => sum + orphan.size, 0)

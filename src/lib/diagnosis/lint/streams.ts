@@ -1,14 +1,14 @@
 import {forEachConcurrently} from '../../concurrent.ts'
 import {CliError} from '../../errors.ts'
-import {domainIn, JetStreamApi} from '../../jetstream/api.ts'
-import {bucketOf, OBJECT} from '../../jetstream/bucket/kind.ts'
+import {readDomain, JetStreamApi} from '../../jetstream/api.ts'
+import {toBucketName, OBJECT} from '../../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {serverClock} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
-import {ORIGIN, type Setup, setupOf, type Twin} from './setup.ts'
+import {ORIGIN, type LintSetup, createLintSetup, type Twin} from './setup.ts'
 
 /** The number of streams whose consumers are listed at the same time. */
 const MAX_CONCURRENT = 16
@@ -37,7 +37,7 @@ export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
   readsChunks: boolean,
-  look: (setup: Setup) => void,
+  look: (setup: LintSetup) => void,
 ): Promise<Seen> {
   const listing: Listing<StreamInfo> =
     name === undefined
@@ -51,7 +51,7 @@ export async function inspectStreams(
     seen.consumers += consumers.length
     const twins = await twinsOf(api, info, domain)
     const orphans = readsChunks ? await abandonedChunks(api, info, seen.unchecked) : []
-    look(setupOf(info, consumers, {twins, orphans, domain}))
+    look(createLintSetup(info, consumers, {twins, orphans, domain}))
   })
   return seen
 }
@@ -74,14 +74,14 @@ const DOMAIN_TIMEOUT = 2000
 /** The domain of an API; '' without one. */
 function domainOf({prefix, connection}: JetStreamApi): string {
   const {domain} = conform(connection.info as unknown, {domain: ''})
-  return domainIn(prefix) ?? domain
+  return readDomain(prefix) ?? domain
 }
 
 /** Finds streams of our domain with subjects that this stream copies from other domains. */
 async function twinsOf(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
   const origins = [config.mirror, ...(config.sources ?? [])].map((origin) => conform(origin as unknown, ORIGIN))
   const twins = origins.map(async ({name: origin, filter_subject, subject_transforms, external}): Promise<Twin[]> => {
-    const domain = domainIn(external.api)
+    const domain = readDomain(external.api)
     if (!domain || domain === ours || subject_transforms.length > 0) return []
     const timeout = Math.min(DOMAIN_TIMEOUT, api.timeout)
     const other = new JetStreamApi(api.connection, {prefix: external.api, timeout})
@@ -98,7 +98,7 @@ async function twinsOf(api: JetStreamApi, {config}: StreamInfo, ours: string): P
 
 /** Finds chunks of interrupted uploads in an object store. Skips new chunks, whose upload may still be in progress. */
 export async function abandonedChunks(api: JetStreamApi, info: StreamInfo, unchecked: string[]): Promise<Orphan[]> {
-  const bucket = bucketOf(OBJECT, info.config.name)
+  const bucket = toBucketName(OBJECT, info.config.name)
   if (bucket === undefined) return []
   try {
     const {orphans} = await findOrphans(api, bucket, (text) => unchecked.push(text))

@@ -8,7 +8,7 @@ import type {Announcement} from '../loss/announcement.ts'
 import {createStream, updateStream} from '../make-stream.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../streams.ts'
 import type {BucketOptions} from './flags.ts'
-import {type BucketKind, bucketInfo, bucketOf} from './kind.ts'
+import {type BucketKind, bucketInfo, toBucketName} from './kind.ts'
 
 /** "stream name already in use" */
 const NAME_IN_USE = 10058
@@ -67,7 +67,7 @@ export async function createBucket(
   } catch (error) {
     if (!(error instanceof ApiError) || error.errCode !== NAME_IN_USE) throw error
   }
-  const bucket = bucketOf(kind, config.name)!
+  const bucket = toBucketName(kind, config.name)!
   const info = await bucketInfo(api, kind, bucket)
   const differing = differences(withoutServerMetadata(info.config), config, BUCKET_FIELDS).filter(
     ({field}) => !CLIENT_SPECIFIC.includes(field),

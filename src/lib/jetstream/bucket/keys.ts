@@ -1,7 +1,7 @@
 import type {HeaderList} from '../../message/headers.ts'
 import {ifPermitted, type JetStreamApi} from '../api.ts'
 import type {StreamConfig, StreamInfo} from '../streams.ts'
-import {bucketInfo, bucketOf, KV, streamOf} from './kind.ts'
+import {bucketInfo, toBucketName, KV, toStreamName} from './kind.ts'
 
 /** A key-value bucket (ADR-8), with the subjects of its keys. */
 export type Bucket = {
@@ -25,7 +25,7 @@ function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo): Bucket 
   return {
     api,
     name,
-    stream: streamOf(KV, name),
+    stream: toStreamName(KV, name),
     prefix,
     info,
     subject: (key: string) => prefix + key,
@@ -37,7 +37,7 @@ function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo): Bucket 
 export const Bucket = {
   /** Looks up a bucket. @throws NotFoundError (3) if it does not exist; UsageError for an invalid name */
   open: async (api: JetStreamApi, name: string) => bucketWith(api, name, await ifPermitted(bucketInfo(api, KV, name))),
-  of: (api: JetStreamApi, info: StreamInfo): Bucket => bucketWith(api, bucketOf(KV, info.config.name)!, info),
+  of: (api: JetStreamApi, info: StreamInfo): Bucket => bucketWith(api, toBucketName(KV, info.config.name)!, info),
   /** Assumes an ordinary bucket, without looking it up. */
   assume: (api: JetStreamApi, name: string): Bucket => bucketWith(api, name),
 }
@@ -52,16 +52,16 @@ function prefixesOf(api: JetStreamApi, name: string, config?: StreamConfig): {pr
   const mirror = config?.mirror
   if (!mirror) return {prefix: own, targetPrefix: apiPrefix + own}
   const {external, subject_transforms: transforms} = mirror
-  const origin = `$KV.${bucketOf(KV, mirror.name) ?? name}.`
+  const origin = `$KV.${toBucketName(KV, mirror.name) ?? name}.`
   const dest = transforms?.find(({dest}) => dest?.startsWith('$KV.'))?.dest
   const [, renamed = origin] = /^(\$KV\.[^.]+\.)/.exec(dest ?? '') ?? []
   return {prefix: renamed, targetPrefix: external?.api ? `${external.api}.${origin}` : apiPrefix + origin}
 }
 
-export type Operation = 'PUT' | 'DELETE' | 'PURGE'
+export type KeyOperation = 'PUT' | 'DELETE' | 'PURGE'
 
 /** Reads the operation from headers of clients (KV-Operation, ADR-8) and of the server (Nats-Marker-Reason, ADR-43). */
-export function operationOf(headers: HeaderList | undefined): {operation: Operation; marker?: string} {
+export function readOperation(headers: HeaderList | undefined): {operation: KeyOperation; marker?: string} {
   const value = (wanted: string) => headers?.find(([name]) => name === wanted)?.[1]
   const operation = value('KV-Operation')
   const marker = value('Nats-Marker-Reason')
@@ -70,7 +70,7 @@ export function operationOf(headers: HeaderList | undefined): {operation: Operat
   return {operation: 'PUT'}
 }
 
-export function operationHeaders(operation: Operation): HeaderList {
+export function operationHeaders(operation: KeyOperation): HeaderList {
   if (operation === 'PUT') return []
   if (operation === 'DELETE') return [['KV-Operation', 'DEL']]
   return [

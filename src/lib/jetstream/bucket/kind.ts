@@ -31,10 +31,10 @@ export function checkBucket(name: string): string {
 }
 
 /** The stream of a bucket. @throws as checkBucket */
-export const streamOf = ({prefix}: BucketKind, bucket: string): string => prefix + checkBucket(bucket)
+export const toStreamName = ({prefix}: BucketKind, bucket: string): string => prefix + checkBucket(bucket)
 
 /** The bucket of a stream; undefined if it is not a bucket of this kind. */
-export const bucketOf = ({prefix}: BucketKind, stream: string): string | undefined =>
+export const toBucketName = ({prefix}: BucketKind, stream: string): string | undefined =>
   stream.startsWith(prefix) ? stream.slice(prefix.length) : undefined
 
 export const noBucket = (kind: BucketKind, bucket: string): NotFoundError =>
@@ -42,7 +42,7 @@ export const noBucket = (kind: BucketKind, bucket: string): NotFoundError =>
 
 /** Configuration and state of a bucket. @throws NotFoundError (3) if it does not exist; as checkBucket */
 export const bucketInfo = async (api: JetStreamApi, kind: BucketKind, bucket: string): Promise<StreamInfo> =>
-  ofBucket(kind, bucket, streamInfo(api, streamOf(kind, bucket)))
+  ofBucket(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
 
 const NO_STREAM = 10059
 
@@ -54,7 +54,7 @@ export function ofBucket<T>(kind: BucketKind, bucket: string, work: Promise<T>):
 }
 
 export const bucketNames = async (api: JetStreamApi, kind: BucketKind): Promise<string[]> =>
-  (await streamNames(api)).flatMap((name) => bucketOf(kind, name) ?? [])
+  (await streamNames(api)).flatMap((name) => toBucketName(kind, name) ?? [])
 
 /**
  * Returns the given name, or prompts for a bucket.
@@ -96,7 +96,7 @@ export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): b
 
 /** As infoForRemoval. @throws NotFoundError (3) if there is no such bucket */
 export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: string) =>
-  ofBucket(kind, bucket, infoForRemoval(api, streamOf(kind, bucket)))
+  ofBucket(kind, bucket, infoForRemoval(api, toStreamName(kind, bucket)))
 
 /** As removeStream. @throws NotFoundError (3) if there is no such bucket */
 export const removeBucket = (
@@ -105,7 +105,7 @@ export const removeBucket = (
   bucket: string,
   shown: StreamInfo | undefined,
   announcement: Announcement,
-) => ofBucket(kind, bucket, removeStream(api, streamOf(kind, bucket), shown, announcement))
+) => ofBucket(kind, bucket, removeStream(api, toStreamName(kind, bucket), shown, announcement))
 
 /** The JSON output of commands that delete a bucket. */
 export const removedBucket = (bucket: string, info: StreamInfo | undefined) => ({
@@ -130,7 +130,7 @@ export async function purgeSubjects(
 ): Promise<Integer[]> {
   const counts = requests.map((): Integer => 0)
   await forEachConcurrently(requests.entries(), CONCURRENCY, async ([i, request]) => {
-    counts[i] = await ofBucket(kind, bucket, purgeStream(api, streamOf(kind, bucket), request, announcement))
+    counts[i] = await ofBucket(kind, bucket, purgeStream(api, toStreamName(kind, bucket), request, announcement))
   })
   return counts
 }

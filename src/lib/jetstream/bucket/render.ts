@@ -7,11 +7,11 @@ import type {JetStreamApi} from '../api.ts'
 import {clusterRows} from '../cluster-info.ts'
 import {checkComplete, describeMissing} from '../pages.ts'
 import {listReachableStreams, type StreamInfo} from '../streams.ts'
-import {type BucketKind, bucketNames, bucketOf, KV} from './kind.ts'
+import {type BucketKind, bucketNames, toBucketName, KV} from './kind.ts'
 
 /** `Information for Key-Value Store Bucket CFG created 2026-11-21 21:13:00` */
 export const headline = (kind: BucketKind, {config, created}: StreamInfo): string =>
-  `Information for ${kind.title} Bucket ${bucketOf(kind, config.name)} created ${localTime(created)}`
+  `Information for ${kind.title} Bucket ${toBucketName(kind, config.name)} created ${localTime(created)}`
 
 /** Without a cluster, the server is shown as the leader. */
 export function clusterSection(info: StreamInfo): Section {
@@ -42,11 +42,11 @@ export async function listBuckets(
   const listing = await listReachableStreams(api)
   const buckets = listing.items
     .flatMap((info) => {
-      const bucket = bucketOf(kind, info.config.name)
+      const bucket = toBucketName(kind, info.config.name)
       return bucket === undefined ? [] : [{bucket, ...info}]
     })
     .sort((a, b) => compareIntegers(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
-  const missing = describeMissing(listing, (stream) => bucketOf(kind, stream))
+  const missing = describeMissing(listing, (stream) => toBucketName(kind, stream))
 
   if (buckets.length > 0) log(styled`${renderBuckets(kind, buckets)}\n`)
   else if (missing.length === 0) log(`No ${kind.label} buckets found`)

@@ -54,7 +54,7 @@ export function wantsEditor(given: Set<string>, interactive?: boolean): boolean 
 export const changeDescription = (names: string) =>
   `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0.`
 
-export type Subject<T, Info> = {
+export type ChangedAsset<T, Info> = {
   /** `Stream ORDERS` */
   title: string
   before: T
@@ -84,7 +84,7 @@ type Reporter = {
  */
 export async function changeConfig<T extends Json, Info>(
   api: JetStreamApi,
-  subject: Subject<T, Info>,
+  subject: ChangedAsset<T, Info>,
   {file, interactive, 'dry-run': dryRun}: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
   report: Reporter,
 ): Promise<Info | undefined> {
@@ -119,7 +119,7 @@ export async function changeConfig<T extends Json, Info>(
 /** Opens the complete configuration as YAML in an editor. Fields removed from the text are removed. */
 async function editConfig<T extends Json, Info>(
   api: JetStreamApi,
-  {title, before, fields, identity: {names}, about}: Subject<T, Info>,
+  {title, before, fields, identity: {names}, about}: ChangedAsset<T, Info>,
   change: (config: T) => Promise<Info | undefined>,
 ): Promise<Info | undefined> {
   const [{configFromYaml, configToYaml}, {editText}] = await Promise.all([

@@ -12,7 +12,7 @@ import type {Requirement} from '../requirements.ts'
 import {ownMetadata, serverMetadata} from './metadata.ts'
 
 /** The type of a field. Durations are in nanoseconds, times in RFC 3339; `notes` are texts by name. */
-export type Kind =
+export type FieldKind =
   | 'name'
   | 'text'
   | 'flag'
@@ -28,7 +28,7 @@ export type Kind =
 
 /** Describes a field of a configuration for checks, flags, editors, comparisons and JSON Schemas. */
 export type Field = {
-  kind: Kind
+  kind: FieldKind
   required?: boolean
   /** The flag that sets it, without dashes. */
   flag?: string
@@ -44,14 +44,14 @@ export type Field = {
 export type Fields = {readonly [name: string]: Field}
 
 /** The objects in a value that have fields of their own. `place` is the index in a list: `[2]`. */
-function nestedObjects(value: unknown, kind: Kind): {fields: Fields; object: Json; place: string}[] {
+function nestedObjects(value: unknown, kind: FieldKind): {fields: Fields; object: Json; place: string}[] {
   if (typeof kind !== 'object') return []
   if ('fields' in kind) return isObject(value) ? [{fields: kind.fields, object: value, place: ''}] : []
   if (!('each' in kind) || !Array.isArray(value)) return []
   return value.flatMap((item, i) => (isObject(item) ? [{fields: kind.each, object: item, place: `[${i}]`}] : []))
 }
 
-type Convert = (value: unknown, kind: Kind | undefined) => unknown
+type Convert = (value: unknown, kind: FieldKind | undefined) => unknown
 
 /**
  * Converts all values of a configuration, except objects with fields of their own, whose values are converted instead.
@@ -95,7 +95,7 @@ export function changesByFlags(config: Json, options: FlagValues, fields: Fields
   return changed
 }
 
-function fromFlag(value: unknown, kind: Kind, config: Json): unknown {
+function fromFlag(value: unknown, kind: FieldKind, config: Json): unknown {
   if (kind === 'notes') return {...serverMetadata(config), ...metadataMap(value as string[])}
   // Flags accept abbreviations: m for memory, work for workqueue.
   if (typeof kind === 'object' && 'oneOf' in kind) return kind.oneOf.find((one) => one.startsWith(String(value)))
@@ -122,7 +122,7 @@ const isDuration = (value: unknown) => isInteger(value) && value >= 0 && value <
 const isListOf = (test: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(test)
 
 /** The check for each simple kind, and the description of valid values for errors. */
-const CHECKS: {[kind in Extract<Kind, string>]: [isValid: (value: unknown) => boolean, expected: string]} = {
+const CHECKS: {[kind in Extract<FieldKind, string>]: [isValid: (value: unknown) => boolean, expected: string]} = {
   name: [(value) => typeof value === 'string' && isName(value), 'a name without spaces, dots, slashes, * and >'],
   text: [isText, `a text of at most ${MAX_SUBJECT_LENGTH} bytes`],
   flag: [(value) => typeof value === 'boolean', 'true or false'],
@@ -134,7 +134,7 @@ const CHECKS: {[kind in Extract<Kind, string>]: [isValid: (value: unknown) => bo
 }
 
 /** The errors in a value, which begin with `path`. */
-export function valueFaults(value: unknown, kind: Kind, path: string): string[] {
+export function valueFaults(value: unknown, kind: FieldKind, path: string): string[] {
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
   if (typeof kind === 'string') return CHECKS[kind][0](value) ? [] : expected(CHECKS[kind][1])
   if ('fields' in kind) return isObject(value) ? configFaults(value, kind.fields, path) : expected('an object')
@@ -213,7 +213,7 @@ const fieldsIn = (field: Field | undefined): Fields =>
 export async function renderDifferences(list: Difference[], fields: Fields): Promise<Span> {
   const {red, green} = await styles()
   const lines = list.flatMap(({field, old, new: fresh}): Text[] => {
-    const kind = kindOf(field.split('.'), fields)
+    const kind = findFieldKind(field.split('.'), fields)
     return [
       ...(old === undefined ? [] : [red(`- ${field}: ${renderValue(kind, old)}`)]),
       ...(fresh === undefined ? [] : [green(`+ ${field}: ${renderValue(kind, fresh)}`)]),
@@ -222,19 +222,19 @@ export async function renderDifferences(list: Difference[], fields: Fields): Pro
   return join(['Differences (-old +new):', ...lines], '\n')
 }
 
-export function kindOf([name, ...deeper]: string[], fields: Fields): Kind | undefined {
+export function findFieldKind([name, ...deeper]: string[], fields: Fields): FieldKind | undefined {
   const field = fields[name!]
-  return deeper.length > 0 ? kindOf(deeper, fieldsIn(field)) : field?.kind
+  return deeper.length > 0 ? findFieldKind(deeper, fieldsIn(field)) : field?.kind
 }
 
-function renderValue(kind: Kind | undefined, value: unknown): string {
+function renderValue(kind: FieldKind | undefined, value: unknown): string {
   const text = (nanoseconds: unknown) => (isInteger(nanoseconds) ? goDuration(Number(nanoseconds) / 1e6) : nanoseconds)
   if (kind === 'duration') return String(text(value))
   return kind === 'durations' && Array.isArray(value) ? `[${value.map(text).join(', ')}]` : toJson(value)
 }
 
 /** Whether two values are equal, with the members of objects in any order. Times can have different zones. */
-export function sameValue(one: unknown, other: unknown, kind?: Kind): boolean {
+export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boolean {
   if (Array.isArray(one) && Array.isArray(other)) {
     const fields = typeof kind === 'object' && 'each' in kind ? kind.each : {}
     return one.length === other.length && one.every((value, i) => sameValue(value, other[i], {fields}))

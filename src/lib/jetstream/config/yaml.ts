@@ -5,7 +5,7 @@ import {formatNanoseconds} from '../../units.ts'
 import {compare, parseSemVer} from '../../wire/internals.ts'
 import {parseYaml} from '../../yaml.ts'
 import type {Json} from '../api.ts'
-import {convertFields, type Field, type Fields, isZero, type Kind, normalise, unsetValue} from './fields.ts'
+import {convertFields, type Field, type Fields, isZero, type FieldKind, normalise, unsetValue} from './fields.ts'
 
 /** Describes a field, for the comment above it. */
 export type About = (field: Field) => string | undefined
@@ -43,7 +43,7 @@ function describeValues({kind, unset}: Field): string | undefined {
 const EMPTY = {name: '', text: '', time: '', flag: false, duration: 0, durations: [], texts: [], notes: {}}
 
 /** Adds units to durations, and replaces an unset value with an empty one of its kind. */
-function toText(value: unknown, kind: Kind | undefined): unknown {
+function toText(value: unknown, kind: FieldKind | undefined): unknown {
   if (kind === undefined) return value
   const shown = isZero(value) ? emptyValue(kind) : value
   const withUnit = (duration: unknown) => (isInteger(duration) ? formatNanoseconds(duration) : duration)
@@ -51,7 +51,7 @@ function toText(value: unknown, kind: Kind | undefined): unknown {
   return kind === 'durations' && Array.isArray(shown) ? shown.map(withUnit) : shown
 }
 
-export function emptyValue(kind: Kind): unknown {
+export function emptyValue(kind: FieldKind): unknown {
   if (typeof kind === 'string') return EMPTY[kind]
   if ('fields' in kind) return {}
   if ('each' in kind) return []

@@ -26,7 +26,7 @@ const SHORT_EXIT_MS = 5
 type Batch = {replies: string[]; confirmation: string; sent: number}
 
 /** Messages that were written together to stdout. */
-export type Block = {
+export type AckBlock = {
   /** Their reply subjects. */
   replies: string[]
   /** Resolves when the operating system has accepted the messages; undefined if it already has. */
@@ -95,7 +95,7 @@ export class Acknowledger {
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
-  sendWhenRead(block: Block): void {
+  sendWhenRead(block: AckBlock): void {
     const {waiting} = this
     const sending: Promise<void> = this.read(block)
       .then(() => this.send(block.replies))
@@ -110,7 +110,7 @@ export class Acknowledger {
    *
    * @throws OutputClosed
    */
-  private async read({replies, taken, end, pending}: Block): Promise<void> {
+  private async read({replies, taken, end, pending}: AckBlock): Promise<void> {
     if (taken) await taken
     while (this.unread[0] && this.unread[0].end <= end - PIPE_BYTES) this.unread.shift()!.release()
     if (this.counted || replies.length < 2 || !this.reader.isWatched) return

@@ -19,7 +19,7 @@ export type LookUp = {
 }
 
 /** Looks up a consumer while its messages are received. After a permission error it does not ask again. */
-export function lookUpOf(api: JetStreamApi, {stream_name: stream, name: consumer}: ConsumerInfo): LookUp {
+export function createConsumerLookup(api: JetStreamApi, {stream_name: stream, name: consumer}: ConsumerInfo): LookUp {
   const name = `${stream} > ${consumer}`
   let isPermitted = true
   const look = async (): Promise<ConsumerStatus> => {

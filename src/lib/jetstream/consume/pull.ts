@@ -11,9 +11,9 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {Delivery} from './delivery.ts'
-import {type LookUp, lateError, lookUpOf} from './look-up.ts'
+import {type LookUp, lateError, createConsumerLookup} from './look-up.ts'
 import {PullRequests, planRequest, readPin} from './request.ts'
-import {readStatus, type Status} from './status.ts'
+import {readStatus, type PullStatus} from './status.ts'
 
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */
@@ -35,7 +35,7 @@ export type PullOptions = {
 }
 
 /** How requests ended: with all messages, with a status, or without any response. */
-type Outcome = Status | 'filled' | 'lost'
+type Outcome = PullStatus | 'filled' | 'lost'
 
 /**
  * Receives messages from a pull consumer, many with each request. Requests that are lost (no heartbeat, a new
@@ -70,7 +70,7 @@ export class Pull implements Listener {
     this.receiver = receiver
     this.options = options
     this.waitLimit = new WaitLimit(options.timeout)
-    this.lookUp = lookUpOf(api, info)
+    this.lookUp = createConsumerLookup(api, info)
   }
 
   /**

@@ -9,7 +9,7 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {Delivery} from './delivery.ts'
-import {type LookUp, lookUpOf} from './look-up.ts'
+import {type LookUp, createConsumerLookup} from './look-up.ts'
 import {readStatus} from './status.ts'
 
 /** After this time without a message the consumer is looked up. */
@@ -49,7 +49,7 @@ export class Push implements Listener {
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PushOptions) {
     this.api = api
-    this.lookUp = lookUpOf(api, info)
+    this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
     this.options = options
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config

@@ -3,7 +3,7 @@ import {toJson} from '../../json.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerConfig} from '../consumers.ts'
-import {OTHER_PINNED, type Status} from './status.ts'
+import {OTHER_PINNED, type PullStatus} from './status.ts'
 
 /** Messages of a request: enough to hide round trips, and few enough to be processed before they are redelivered. */
 const BATCH = 5000
@@ -117,7 +117,7 @@ export class PullRequests {
   }
 
   /** To be called when a request ends with a status. */
-  ended({code, missing}: Status): void {
+  ended({code, missing}: PullStatus): void {
     this.expected = Math.max(0, this.expected - (missing ?? this.batch))
     if (code === OTHER_PINNED) this.pin = undefined
   }

@@ -10,7 +10,7 @@ import type {Frame} from '../../wire/scanner.ts'
  * - `refused`: the request is wrong
  */
 export type Meaning = 'alive' | 'expired' | 'complete' | 'retry' | 'gone' | 'refused'
-export type Status = {
+export type PullStatus = {
   meaning: Meaning
   code: number
   description: string
@@ -40,7 +40,7 @@ const CONFLICTS: [description: RegExp, meaning: Meaning][] = [
  * @param requested messages of each pull request. If none of them is delivered because the next message is too large,
  *   another request would not help.
  */
-export function readStatus(frame: Frame, requested?: number): Status | undefined {
+export function readStatus(frame: Frame, requested?: number): PullStatus | undefined {
   const [line = '', ...lines] = frame.headers.toString('latin1').split('\r\n')
   const match = /^NATS\/1\.0 (\d{3}) ?(.*)$/.exec(line)
   if (!match) return undefined

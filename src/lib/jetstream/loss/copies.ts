@@ -7,7 +7,7 @@ import {listTransforms, readRoutes, SOURCE_HEADER_BYTES} from './routes.ts'
 import {applyTransform} from './transform.ts'
 
 /** A stream that another one copies from, and the API of its account and domain. */
-export type Origin = {origin: StreamInfo; originApi: JetStreamApi}
+export type CopyOrigin = {origin: StreamInfo; originApi: JetStreamApi}
 
 /**
  * The messages that limits delete when a stream copies those of a new source: its own limits, and those of the
@@ -20,7 +20,7 @@ export async function estimateCopies(
   api: JetStreamApi,
   target: StreamInfo,
   sources: StreamSource[],
-  {origin, originApi}: Origin,
+  {origin, originApi}: CopyOrigin,
 ): Promise<Loss> {
   if (origin.state.messages === 0) return NO_LOSS
   const {name} = origin.config

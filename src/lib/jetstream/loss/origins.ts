@@ -5,7 +5,7 @@ import {sameValue} from '../config/fields.ts'
 import {isSystemStream} from '../name.ts'
 import {isNamed, type StreamConfig, type StreamInfo, type StreamSource, streamInfo} from '../streams.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
-import {estimateCopies, type Origin} from './copies.ts'
+import {estimateCopies, type CopyOrigin} from './copies.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
 import type {StreamOperation} from './operation.ts'
 
@@ -41,7 +41,7 @@ export async function estimateOriginLoss(
   const losses: Loss[] = []
 
   for (const source of distinct(added)) {
-    const estimate = async (found: Origin) => {
+    const estimate = async (found: CopyOrigin) => {
       const sources = added.filter((other) => isSame(other, source))
       const pushedOut = target ? await estimateCopies(api, target, sources, found) : NO_LOSS
       return addLosses([pushedOut, attribute(await estimateAdded(found), source)])
@@ -67,7 +67,7 @@ const attribute = (loss: Loss, {name, external}: StreamSource): Loss =>
 async function examine(
   api: JetStreamApi,
   {name, external}: StreamSource,
-  estimate: (found: Origin) => Promise<Loss>,
+  estimate: (found: CopyOrigin) => Promise<Loss>,
 ): Promise<Loss> {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)
   const originApi = external?.api ? new JetStreamApi(api.connection, {prefix: external.api, timeout}) : api
@@ -83,14 +83,14 @@ async function examine(
 }
 
 /** A stream that mirrors a work queue, or has it as a source, removes the messages from the work queue. */
-async function estimateAdded({origin, originApi}: Origin): Promise<Loss> {
+async function estimateAdded({origin, originApi}: CopyOrigin): Promise<Loss> {
   const {name, retention} = origin.config
   if (retention === 'workqueue') return atMost(origin.state.messages, `messages from work queue ${name}`)
   return estimateDead(originApi, origin)
 }
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */
-async function estimateRemoved({origin, originApi}: Origin, copy: StreamInfo | undefined): Promise<Loss> {
+async function estimateRemoved({origin, originApi}: CopyOrigin, copy: StreamInfo | undefined): Promise<Loss> {
   const {name, retention} = origin.config
   if (retention !== 'interest') return NO_LOSS
   const dead = await estimateDead(originApi, origin)

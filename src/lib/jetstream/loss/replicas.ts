@@ -1,6 +1,6 @@
 import {CliError} from '../../errors.ts'
 import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
-import {type ClusterInfo, peersOf} from '../cluster-info.ts'
+import {type ClusterInfo, listPeers} from '../cluster-info.ts'
 import {listReachableConsumers} from '../consumers.ts'
 import {type StreamInfo, streamInfo} from '../streams.ts'
 import {type Forecast, toForecast} from './announcement.ts'
@@ -45,7 +45,7 @@ export async function forecastRemovedReplica(
 /** @param peer a name or a peer ID. Servers do not report the ID of the leader, which has eight characters */
 function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boolean {
   if (!cluster?.name || !cluster.leader) return false
-  const others = peersOf(cluster)
+  const others = listPeers(cluster)
   if (others.length === 0) return peer === cluster.leader || /^[A-Za-z0-9]{8}$/.test(peer)
   return peer === cluster.leader && others.every(({offline}) => offline)
 }
@@ -54,5 +54,5 @@ function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boo
 async function countLostConsumers(api: JetStreamApi, {config, state}: StreamInfo, peer: string): Promise<number> {
   if (state.consumer_count === 0) return 0
   const {items} = await listReachableConsumers(api, config.name)
-  return items.filter(({cluster}) => cluster?.leader === peer && peersOf(cluster).length === 0).length
+  return items.filter(({cluster}) => cluster?.leader === peer && listPeers(cluster).length === 0).length
 }

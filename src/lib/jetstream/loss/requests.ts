@@ -1,4 +1,4 @@
-import {type Integer, integerOf} from '../../integers.ts'
+import {type Integer, readInteger} from '../../integers.ts'
 import type {JetStreamApi, Json} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'
@@ -57,7 +57,7 @@ export async function purgeStream(
   // No message is below sequence 1, but the server treats 0 and 1 as no limit and would delete everything.
   if (selection.seq !== undefined && selection.seq <= 1) return 0
   const {purged} = await api.request(`STREAM.PURGE.${stream}`, selection, timeout, canRepeat)
-  return integerOf(purged)
+  return readInteger(purged)
 }
 
 /** @param message.no_erase do not overwrite the message on the disk, which is faster */

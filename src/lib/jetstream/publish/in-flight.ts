@@ -5,7 +5,7 @@ import type {Outgoing} from '../../message/outgoing.ts'
 import type {PubAck, UnknownOutcomeError} from './outcome.ts'
 
 /** The message id, by which a stream recognizes duplicates. Servers ignore an empty one. */
-export const idOf = ({headers}: {headers?: HeaderList}): string | undefined =>
+export const getMessageId = ({headers}: {headers?: HeaderList}): string | undefined =>
   headers?.find(([name]) => name === 'Nats-Msg-Id')?.[1] || undefined
 
 export type PendingMessage<T> = {
@@ -79,7 +79,7 @@ export class InFlight<T extends Outgoing> {
     const size = item.data.length + (block?.length ?? 0)
     const now = performance.now()
     const number = ++this.last
-    const message = {number, item, block, id: idOf(item), size, firstSent: now, sent: now, held: false, isBehind: false}
+    const message = {number, item, block, id: getMessageId(item), size, firstSent: now, sent: now, held: false, isBehind: false}
     this.messages.set(number, message)
     this.bytes += size
     return message
@@ -140,7 +140,7 @@ export class InFlight<T extends Outgoing> {
 }
 
 /** Lets callers wait until a condition is true. Conditions are checked again after each `wake`. */
-export class Condition {
+export class PublishCondition {
   private readonly checks = new Set<() => void>()
   private failure: unknown
 

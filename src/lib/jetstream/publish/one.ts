@@ -3,17 +3,17 @@ import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {CliError, ExitCode} from '../../errors.ts'
 import type {Integer} from '../../integers.ts'
-import {headerBlockOf, type Outgoing} from '../../message/outgoing.ts'
+import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
 import {delay} from '../../timer.ts'
 import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
 import {
-  findStreamFor,
-  noStreamFor,
+  findStreamBySubject,
+  createNoStreamError,
   notPermitted,
-  type Outcome,
+  type PublishOutcome,
   type PubAck,
   readOutcome,
   UnknownOutcomeError,
@@ -31,7 +31,7 @@ const MAX_PAUSE_MS = 500
  *   stored
  */
 export async function publishOne(api: JetStreamApi, message: Outgoing, statusCommand?: string): Promise<PubAck> {
-  const headers = encodedHeaders(headerBlockOf(message, api.connection.info!.max_payload))
+  const headers = encodedHeaders(createHeaderBlock(message, api.connection.info!.max_payload))
   const hint = statusCommand && `check what is stored: ${statusCommand}`
   const end = performance.now() + api.timeout
   for (let pause = MIN_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
@@ -40,14 +40,14 @@ export async function publishOne(api: JetStreamApi, message: Outgoing, statusCom
     if (outcome.kind === 'refused') throw outcome.error
     if (outcome.kind !== 'unavailable')
       throw new UnknownOutcomeError('the message waits for another one', ExitCode.Timeout, hint)
-    const stream = await findStreamFor(api, message.subject, false)
+    const stream = await findStreamBySubject(api, message.subject, false)
     if (stream instanceof CliError) throw stream
-    if (performance.now() + pause > end) throw outcome.error ?? noStreamFor(message.subject, true)
+    if (performance.now() + pause > end) throw outcome.error ?? createNoStreamError(message.subject, true)
     await delay(pause)
   }
 }
 
-async function requestAck(api: JetStreamApi, message: Outgoing, headers?: MsgHdrs, hint?: string): Promise<Outcome> {
+async function requestAck(api: JetStreamApi, message: Outgoing, headers?: MsgHdrs, hint?: string): Promise<PublishOutcome> {
   const {connection, timeout} = api
   let stopWatching = () => {}
   // nats.js keeps waiting for the response after the connection is lost.

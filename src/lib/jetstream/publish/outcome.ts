@@ -23,7 +23,7 @@ export type PubAck = {
  * stream has no leader or is overloaded. `pending`: another message with the same id is being stored. `refused`: not
  * stored, and will not be. `accepted`: waits for the rest of its atomic batch.
  */
-export type Outcome =
+export type PublishOutcome =
   | {kind: 'stored'; ack: PubAck}
   | {kind: 'accepted'}
   | {kind: 'pending'}
@@ -33,7 +33,7 @@ export type Outcome =
 /** "duplicate message id is in process"; older servers answer with a duplicate at sequence 0. */
 const IN_PROCESS = 10158
 
-export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): Outcome {
+export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): PublishOutcome {
   if (body.length === 0) {
     const status = /^NATS\/1\.0 (\d+)/.exec(headers.toString('latin1', 0, 32))?.[1]
     if (status === '503') return {kind: 'unavailable'}
@@ -53,7 +53,7 @@ export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): O
 
 const NO_STREAM = 'the answer does not come from a stream'
 
-function unclear(why: string): Outcome {
+function unclear(why: string): PublishOutcome {
   return {kind: 'refused', error: new CliError(`the message may not be stored: ${why}`)}
 }
 
@@ -90,7 +90,7 @@ export function notPermitted(denial: Denial): CliError {
 }
 
 /** There were no responders: no stream stores the subject, or it `exists` but has no leader. */
-export function noStreamFor(subject: string, exists: boolean): CliError {
+export function createNoStreamError(subject: string, exists: boolean): CliError {
   const message = exists
     ? `the stream of "${subject}" does not answer`
     : `no response from stream: no stream stores "${subject}"`
@@ -112,7 +112,7 @@ const MAX_WAIT_MS = 1000
  * @param exists whether there probably is one, so that a failed search does not mean that there is none
  * @returns an error if there is none; undefined if it is unknown
  */
-export async function findStreamFor(api: JetStreamApi, subject: string, exists: boolean) {
+export async function findStreamBySubject(api: JetStreamApi, subject: string, exists: boolean) {
   try {
     const {streams} = await api.request<{streams?: {config?: StreamConfig}[] | null}>(
       'STREAM.LIST',
@@ -120,12 +120,12 @@ export async function findStreamFor(api: JetStreamApi, subject: string, exists: 
       Math.min(api.timeout, MAX_WAIT_MS),
     )
     const config = streams?.[0]?.config
-    return config ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6} : noStreamFor(subject, false)
+    return config ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6} : createNoStreamError(subject, false)
   } catch (error) {
     const {exitCode} = error as CliError
     // A server that has just restarted may not reach the others yet.
     if (exitCode === ExitCode.NoResponders) return exists ? undefined : (error as CliError)
-    if (exitCode === ExitCode.Auth && !exists) return noStreamFor(subject, false)
+    if (exitCode === ExitCode.Auth && !exists) return createNoStreamError(subject, false)
     return undefined
   }
 }
@@ -135,7 +135,7 @@ export type StreamLookup = {
   get(subject: string): SubjectStream | CliError | undefined
   /** Whether a stream is known to exist for every subject. */
   isCertain: boolean
-  /** See `findStreamFor`. */
+  /** See `findStreamBySubject`. */
   find(subject: string, exists: boolean): Promise<SubjectStream | CliError | undefined>
   /** Forgets the streams that were found: they may be gone. */
   refresh(): void
@@ -149,7 +149,7 @@ export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLoo
     get,
     isCertain: only !== undefined,
     async find(subject, exists) {
-      const stream = get(subject) ?? (await findStreamFor(api, subject, exists))
+      const stream = get(subject) ?? (await findStreamBySubject(api, subject, exists))
       known.set(subject, stream)
       return stream
     },

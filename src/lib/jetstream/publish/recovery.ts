@@ -3,7 +3,7 @@ import {type Integer, plus} from '../../integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
 import {getMessage, toMessage} from '../read/get.ts'
-import {type Condition, type InFlight, idOf, type PendingMessage} from './in-flight.ts'
+import {type PublishCondition, type InFlight, getMessageId, type PendingMessage} from './in-flight.ts'
 import {type PubAck, type StreamLookup, SUPERSEDED_HINT, SupersededError, UnknownOutcomeError} from './outcome.ts'
 
 const MIN_PAUSE_MS = 50
@@ -15,7 +15,7 @@ type RecoveryOptions<T extends Outgoing> = {
   api: JetStreamApi
   inFlight: InFlight<T>
   streams: StreamLookup
-  condition: Condition
+  condition: PublishCondition
   /** Whether anything may be sent again now. */
   retry(): boolean
   /** Whether a message may be stored after others that were sent later. */
@@ -30,7 +30,7 @@ type RecoveryOptions<T extends Outgoing> = {
  * Sends held messages again if that can neither store a message twice nor change the order, and refuses the others. It
  * runs when all messages in flight are held.
  */
-export function recoveryOf<T extends Outgoing>(options: RecoveryOptions<T>) {
+export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) {
   const {api, inFlight, streams, condition, retry, outOfOrder, isConnected, publish, stored, refuse} = options
   let isRunning = false
   let end = 0
@@ -153,7 +153,7 @@ async function findIds(
     const messages = await Promise.all(sequences.map((seq) => getMessage(api, stream, {seq}))).catch(() => undefined)
     if (!messages) break
     for (const message of messages) {
-      const id = message && idOf(toMessage(message))
+      const id = message && getMessageId(toMessage(message))
       if (id && ids.has(id)) found.set(id, {stream, seq: message.seq})
     }
   }

@@ -2,16 +2,16 @@ import {nuid} from '@nats-io/nats-core'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {CliError, ExitCode} from '../../errors.ts'
-import {headerBlockOf, type Outgoing} from '../../message/outgoing.ts'
+import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../../wire/internals.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
-import {Condition, InFlight, type PendingMessage} from './in-flight.ts'
+import {PublishCondition, InFlight, type PendingMessage} from './in-flight.ts'
 import {
   type Denial,
-  noStreamFor,
+  createNoStreamError,
   notPermitted,
   type PubAck,
   readOutcome,
@@ -20,7 +20,7 @@ import {
   streamLookup,
   UnknownOutcomeError,
 } from './outcome.ts'
-import {recoveryOf} from './recovery.ts'
+import {createRecovery} from './recovery.ts'
 
 const TICK_MS = 50
 
@@ -59,8 +59,8 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private readonly inbox: string
   private readonly inFlight = new InFlight<T>()
   private readonly streams: StreamLookup
-  private readonly condition = new Condition()
-  private readonly recovery: ReturnType<typeof recoveryOf>
+  private readonly condition = new PublishCondition()
+  private readonly recovery: ReturnType<typeof createRecovery>
   private readonly cleanups: (() => void)[] = []
   private connected = true
   private flushing = false
@@ -79,7 +79,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.options = options
     this.streams = streamLookup(api, options.stream)
     const {retry = () => true, outOfOrder = false} = options
-    this.recovery = recoveryOf({
+    this.recovery = createRecovery({
       api,
       inFlight: this.inFlight,
       streams: this.streams,
@@ -127,7 +127,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     }
     let message: PendingMessage<T>
     try {
-      message = this.inFlight.add(item, headerBlockOf(item, this.api.connection.info!.max_payload))
+      message = this.inFlight.add(item, createHeaderBlock(item, this.api.connection.info!.max_payload))
     } catch (error) {
       this.options.onRefused(item, error as CliError)
       return
@@ -213,7 +213,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {item, unknown, error} = message
     const stream = this.streams.get(item.subject)
     this.inFlight.remove(message)
-    const notStored = stream instanceof CliError ? stream : (error ?? noStreamFor(item.subject, true))
+    const notStored = stream instanceof CliError ? stream : (error ?? createNoStreamError(item.subject, true))
     this.options.onRefused(item, why ?? unknown ?? notStored)
   }
 

@@ -26,7 +26,7 @@ export function readDirectMessage(answer: Pick<Frame, 'headers' | 'body'>): Dire
   const field = (name: string) => fields.get(`Nats-${name}`) ?? ''
   const own = cut > 'NATS/1.0'.length ? Buffer.concat([headers.subarray(0, cut), END]) : NOTHING
   return {
-    frame: frameOf(field('Subject'), own, answer.body),
+    frame: createFrame(field('Subject'), own, answer.body),
     delivered: {
       sequence: parseInteger(field('Sequence')) ?? 0,
       pending: Number(field('Num-Pending')),
@@ -54,7 +54,7 @@ export async function getDirect(api: JetStreamApi, stream: string, query: Messag
 }
 
 /** Creates a frame, as if the message had been received by a subscription. */
-export function frameOf(subject: string, headers: Buffer, body: Buffer): Frame {
+export function createFrame(subject: string, headers: Buffer, body: Buffer): Frame {
   const frame = new Frame()
   frame.chunk = Buffer.concat([Buffer.from(subject), headers, body])
   frame.subjectEnd = frame.headersStart = Buffer.byteLength(subject)
@@ -65,7 +65,7 @@ export function frameOf(subject: string, headers: Buffer, body: Buffer): Frame {
 
 /** Converts a stored message to the format of a received one. */
 export const toReceived = ({subject, hdrs = '', data = '', seq, time}: StoredMessage): [Frame, Delivered] => [
-  frameOf(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
+  createFrame(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
   {sequence: seq, time: parseTime(time), pending: 0},
 ]
 

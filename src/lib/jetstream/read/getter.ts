@@ -1,7 +1,7 @@
 import {type CliError, ExitCode, isDenied} from '../../errors.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {domainIn, type JetStreamApi} from '../api.ts'
+import {readDomain, type JetStreamApi} from '../api.ts'
 import {getDirect, toReceived} from './direct-message.ts'
 import {getMessage, type MessageQuery} from './get.ts'
 
@@ -50,7 +50,7 @@ export async function openGetter(api: JetStreamApi, stream: string): Promise<Get
 
 /** Whether a request failed because the user lacks the permission, or another account does not export its subject. */
 export function isForbidden(api: JetStreamApi, error: unknown): boolean {
-  const isImported = api.isForeign && domainIn(api.prefix) === undefined
+  const isImported = api.isForeign && readDomain(api.prefix) === undefined
   return isDenied(error) || (isImported && hasNoResponders(error))
 }
 

@@ -4,7 +4,7 @@ import {getBatches} from './batches.ts'
 import type {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
 import {createConsumer, removeConsumer} from './ordered.ts'
-import type {StreamState} from './start.ts'
+import type {SequenceRange} from './start.ts'
 
 /** The sequence of the first of the newest `last` messages on the subjects; without subjects, of all messages. */
 export async function startOfLast(
@@ -12,7 +12,7 @@ export async function startOfLast(
   stream: string,
   subjects: string[],
   last: number,
-  state: StreamState,
+  state: SequenceRange,
 ): Promise<Integer> {
   const isWhole = state.messages === minus(plus(state.lastSequence, 1), state.firstSequence)
   if (last === 0 || (isWhole && subjects.length === 0)) return before(state, last)
@@ -30,11 +30,11 @@ export async function startOfLast(
 type Source = {stream: string; subjects: string[]}
 
 /** The sequence `distance` before the end, or the first one. */
-const before = ({firstSequence, lastSequence}: StreamState, distance: Integer) =>
+const before = ({firstSequence, lastSequence}: SequenceRange, distance: Integer) =>
   greatest(firstSequence, minus(plus(lastSequence, 1), distance))
 
 /** `startOfLast`, using the number of pending messages of consumers that start at different sequences. */
-async function search(api: JetStreamApi, source: Source, last: number, state: StreamState): Promise<Integer> {
+async function search(api: JetStreamApi, source: Source, last: number, state: SequenceRange): Promise<Integer> {
   const end = plus(state.lastSequence, 1)
   // The difference does not contain messages that are stored during the search.
   const countFrom = async (sequence: Integer) =>
@@ -63,7 +63,7 @@ async function pendingFrom(api: JetStreamApi, source: Source, sequence: Integer)
 }
 
 /** `startOfLast` with gets: reads the messages before the end, in growing steps. */
-async function walkBack(getter: Getter, subjects: string[], count: number, state: StreamState): Promise<Integer> {
+async function walkBack(getter: Getter, subjects: string[], count: number, state: SequenceRange): Promise<Integer> {
   let missing = count
   let last = state.lastSequence
   for (let distance: Integer = count; ; distance = times(distance, 2)) {

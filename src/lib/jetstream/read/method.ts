@@ -3,13 +3,13 @@ import type {JetStreamApi} from '../api.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import {type Getter, isForbidden, openGetter} from './getter.ts'
 import {allowsNoConsumer} from './ordered.ts'
-import {type StreamState, streamState} from './start.ts'
+import {type SequenceRange, streamState} from './start.ts'
 
 /** The streams of buckets have the retention policy `limits` (ADR-8, ADR-20). */
 const BUCKET = /^(KV|OBJ)_/
 
 /** The state of a stream; undefined if this user may not ask for it. */
-export async function stateIfPermitted(api: JetStreamApi, stream: string): Promise<StreamState | undefined> {
+export async function stateIfPermitted(api: JetStreamApi, stream: string): Promise<SequenceRange | undefined> {
   try {
     return await streamState(api, stream)
   } catch (error) {

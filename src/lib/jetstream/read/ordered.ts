@@ -2,7 +2,7 @@ import {setTimeout as delay} from 'node:timers/promises'
 import {createInbox, nuid} from '@nats-io/nats-core'
 import {watchLife} from '../../connection/watch.ts'
 import {CliError, isDenied} from '../../errors.ts'
-import {type Integer, integerOf} from '../../integers.ts'
+import {type Integer, readInteger} from '../../integers.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
@@ -245,8 +245,8 @@ export async function createConsumer(api: JetStreamApi, options: ConsumerOptions
   const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
   return {
     name,
-    pending: Number(integerOf(info.num_pending)),
-    after: integerOf(info.delivered?.stream_seq),
+    pending: Number(readInteger(info.num_pending)),
+    after: readInteger(info.delivered?.stream_seq),
     bound: info.push_bound === true,
     maxBatch: Number(info.config.max_batch || Infinity),
   }

@@ -43,11 +43,11 @@ export type ReadContext = {
 /** Whether a message is after the end of the slice. */
 export function isBehind({end, until}: Slice, delivered: Delivered): boolean {
   // Most slices have no `until`, and reading the time of each message is slow.
-  return delivered.sequence > endOf(end) || (until !== undefined && delivered.time > until)
+  return delivered.sequence > getLastSequence(end) || (until !== undefined && delivered.time > until)
 }
 
 /** The last sequence of a slice, or Infinity. */
-export const endOf = (end: Slice['end']): Integer => (typeof end === 'string' ? Infinity : (end ?? Infinity))
+export const getLastSequence = (end: Slice['end']): Integer => (typeof end === 'string' ? Infinity : (end ?? Infinity))
 
 /**
  * Repeats `work` while the stream is unavailable: for a minute, or without a limit if the slice has no end.
@@ -85,5 +85,5 @@ export async function reachedEnd(api: JetStreamApi, slice: Slice, position: Inte
   }
   const seq = position > 0 ? plus(position, 1) : greatest(1, 'sequence' in start ? start.sequence : 1)
   const next = await getNextMessage(api, stream, subjects, seq)
-  return !next || next.seq > endOf(slice.end)
+  return !next || next.seq > getLastSequence(slice.end)
 }

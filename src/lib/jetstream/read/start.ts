@@ -1,11 +1,11 @@
 import {isDenied} from '../../errors.ts'
-import {greatest, type Integer, integerOf, plus} from '../../integers.ts'
+import {greatest, type Integer, readInteger, plus} from '../../integers.ts'
 import {isObject, type JetStreamApi} from '../api.ts'
 import {getMessage} from './get.ts'
 import type {Start} from './position.ts'
 
 /** The state of a stream, and the settings that affect reading. Times are in milliseconds since the epoch. */
-export type StreamState = {
+export type SequenceRange = {
   messages: Integer
   firstSequence: Integer
   lastSequence: Integer
@@ -15,14 +15,14 @@ export type StreamState = {
 }
 
 /** @throws ApiError when there is no such stream */
-export async function streamState(api: JetStreamApi, stream: string): Promise<StreamState> {
+export async function streamState(api: JetStreamApi, stream: string): Promise<SequenceRange> {
   const {config, state} = await api.request(`STREAM.INFO.${stream}`)
   const {messages, first_seq, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1} = isObject(config) ? config : {}
   return {
-    messages: integerOf(messages),
-    firstSequence: integerOf(first_seq),
-    lastSequence: integerOf(last_seq),
+    messages: readInteger(messages),
+    firstSequence: readInteger(first_seq),
+    lastSequence: readInteger(last_seq),
     lastTime: Date.parse(String(last_ts)) || 0,
     retention: String(retention),
     replicas: Number(num_replicas),

@@ -6,11 +6,11 @@ import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getBatches, MAX_CONCURRENCY} from './batches.ts'
-import {frameOf} from './direct-message.ts'
+import {createFrame} from './direct-message.ts'
 import type {Fetched, Getter} from './getter.ts'
 import {stateIfPermitted} from './method.ts'
-import {endOf, isBehind, type ReadContext, retryRead, type Slice} from './slice.ts'
-import type {StreamState} from './start.ts'
+import {getLastSequence, isBehind, type ReadContext, retryRead, type Slice} from './slice.ts'
+import type {SequenceRange} from './start.ts'
 
 /** Time between the checks for new messages. */
 const POLL_MS = 250
@@ -57,7 +57,7 @@ class Walker {
   private position: Integer
   private isOver = false
   /** Undefined if the user may not ask for it. */
-  private state: StreamState | undefined
+  private state: SequenceRange | undefined
 
   constructor(api: JetStreamApi, getter: Getter, slice: Slice, receiver: Receiver, options: WalkOptions) {
     this.api = api
@@ -75,7 +75,7 @@ class Walker {
   async run(): Promise<void> {
     const {api, slice} = this
     this.state = await this.retry(() => stateIfPermitted(api, slice.stream))
-    const last = least(await this.retry(() => this.findLast()), endOf(slice.end))
+    const last = least(await this.retry(() => this.findLast()), getLastSequence(slice.end))
     const first = await this.retry(() => this.findFirst(last))
 
     if (slice.end === undefined) return this.follow(first, last)
@@ -200,5 +200,5 @@ class Walker {
 function omitBody({subject, headers, body}: Frame): Frame {
   const lines = headers.length > 0 ? headers.subarray(0, -2) : Buffer.from('NATS/1.0\r\n')
   const size = Buffer.from(`Nats-Msg-Size: ${body.length}\r\n\r\n`)
-  return frameOf(subject, Buffer.concat([lines, size]), Buffer.alloc(0))
+  return createFrame(subject, Buffer.concat([lines, size]), Buffer.alloc(0))
 }

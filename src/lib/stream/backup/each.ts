@@ -1,10 +1,10 @@
 import {CliError, describeError, ExitCode} from '../../errors.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 
-export type Problem = {stream: string; reason: string}
+export type BackupProblem = {stream: string; reason: string}
 /** `error` is not enumerable, so that it is not part of the JSON. */
-export type Failure = Problem & {readonly error?: unknown}
-export type Outcome<T> = {done: T[]; failed: Failure[]}
+export type BackupFailure = BackupProblem & {readonly error?: unknown}
+export type BackupOutcome<T> = {done: T[]; failed: BackupFailure[]}
 
 /**
  * Processes streams one by one. If one fails, the others are processed nevertheless.
@@ -15,17 +15,17 @@ export async function eachStream<T>(
   api: JetStreamApi,
   streams: string[],
   work: (stream: string) => Promise<T>,
-  onFailure: (failure: Failure) => void,
+  onFailure: (failure: BackupFailure) => void,
   signal?: AbortSignal,
-): Promise<Outcome<T>> {
-  const outcome: Outcome<T> = {done: [], failed: []}
+): Promise<BackupOutcome<T>> {
+  const outcome: BackupOutcome<T> = {done: [], failed: []}
   for (const stream of streams) {
     try {
       outcome.done.push(await work(stream))
     } catch (error) {
       const {message, stack} = describeError(error)
       if (stack || api.connection.isClosed() || signal?.aborted) throw error
-      const failure: Failure = Object.defineProperty({stream, reason: message}, 'error', {value: error})
+      const failure: BackupFailure = Object.defineProperty({stream, reason: message}, 'error', {value: error})
       outcome.failed.push(failure)
       onFailure(failure)
     }
@@ -34,11 +34,11 @@ export async function eachStream<T>(
 }
 
 /** The error after failures (9, or 1 if nothing was done). */
-export function asError(what: string, done: number, failed: Failure[], result: object): CliError {
+export function asError(what: string, done: number, failed: BackupFailure[], result: object): CliError {
   const isPartial = done > 0 || failed.some(({error}) => (error as CliError | undefined)?.exitCode === ExitCode.Partial)
   const exitCode = isPartial ? ExitCode.Partial : ExitCode.Failed
   return new CliError(`${what} failed for ${failed.length} of ${done + failed.length} streams`, {exitCode, result})
 }
 
-export const listFailures = (title: string, failures: Failure[]): string =>
+export const listFailures = (title: string, failures: BackupFailure[]): string =>
   [`${title}:`, ...failures.map(({stream, reason}) => `  ${stream}: ${reason}`)].join('\n')

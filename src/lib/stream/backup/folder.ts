@@ -21,7 +21,7 @@ const TOUCH_MS = 60_000
 export type ArchiveMark = {size: number; digest: string}
 
 /** The content of `backup.json`. Only this program adds `archive`. */
-export type Description = {config: StreamConfig; state: StreamState; archive?: ArchiveMark}
+export type BackupDescription = {config: StreamConfig; state: StreamState; archive?: ArchiveMark}
 
 export const archivePath = (folder: string) => join(folder, ARCHIVE)
 
@@ -30,7 +30,7 @@ export const archivePath = (folder: string) => join(folder, ARCHIVE)
  *
  * @throws NotFoundError if the folder is missing; CliError if it has no complete backup
  */
-export function readDescription(folder: string): Description {
+export function readDescription(folder: string): BackupDescription {
   const path = join(folder, DESCRIPTION)
   if (!existsSync(path)) {
     checkFolder(folder)
@@ -85,7 +85,7 @@ export class PendingBackup {
   }
 
   /** @param warn reports a backup that is replaced */
-  async complete(description: Description, warn: (text: string) => void): Promise<void> {
+  async complete(description: BackupDescription, warn: (text: string) => void): Promise<void> {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {

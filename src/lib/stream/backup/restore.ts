@@ -14,7 +14,7 @@ import {Progress} from '../../output/progress.ts'
 import {flush} from '../../output/stdout.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {renderStreamInfo} from '../info.ts'
-import {archivePath, type Description} from './folder.ts'
+import {archivePath, type BackupDescription} from './folder.ts'
 import {undoRestore} from './undo.ts'
 import {startUpload, type Upload} from './upload.ts'
 
@@ -38,7 +38,7 @@ type Reporter = {
  * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection (5), no progress for
  *   `--timeout` (6), or if a partial stream may remain (9)
  */
-export async function restoreWithProgress(api: JetStreamApi, folder: string, backup: Description, report: Reporter) {
+export async function restoreWithProgress(api: JetStreamApi, folder: string, backup: BackupDescription, report: Reporter) {
   const {archive, config} = backup
   const started = performance.now()
   // A closed stdout must be detected while the restore can be undone.
@@ -71,7 +71,7 @@ export async function restoreWithProgress(api: JetStreamApi, folder: string, bac
 async function transfer(
   api: JetStreamApi,
   {folder, file, size}: {folder: string; file: FileHandle; size: number},
-  backup: Description,
+  backup: BackupDescription,
   {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
 ): Promise<StreamInfo> {
   const {name} = backup.config
@@ -115,7 +115,7 @@ async function transfer(
 }
 
 /** Requests a subject to send the archive to. */
-async function openUpload(api: JetStreamApi, backup: Description, announcement: Announcement): Promise<string> {
+async function openUpload(api: JetStreamApi, backup: BackupDescription, announcement: Announcement): Promise<string> {
   const {name} = backup.config
   const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
@@ -130,7 +130,7 @@ async function openUpload(api: JetStreamApi, backup: Description, announcement: 
  * Waits for the stream after the whole archive is sent. This can take any time, and the connection may be lost
  * meanwhile, but the server must respond to requests.
  */
-async function finish(api: JetStreamApi, upload: Upload, {config, state}: Description): Promise<StreamInfo> {
+async function finish(api: JetStreamApi, upload: Upload, {config, state}: BackupDescription): Promise<StreamInfo> {
   let missed = 0
   let resolveFound!: (info: StreamInfo) => void
   const found = new Promise<StreamInfo>((resolve) => {
@@ -173,9 +173,9 @@ async function finish(api: JetStreamApi, upload: Upload, {config, state}: Descri
  * @throws UsageError for another name, which servers do not support
  */
 export function override(
-  backup: Description,
+  backup: BackupDescription,
   {file, cluster, tags, replicas}: {file?: Json; cluster?: string; tags?: string[]; replicas?: number},
-): Description {
+): BackupDescription {
   const {name} = backup.config
   if (file?.name !== undefined && file.name !== name)
     throw new UsageError(

@@ -9,7 +9,7 @@ import {readStreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {bytes, duration, goDuration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import {type ArchiveMark, ArchiveMeter, type Description, PendingBackup} from './folder.ts'
+import {type ArchiveMark, ArchiveMeter, type BackupDescription, PendingBackup} from './folder.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
 const ATTEMPTS = 3
@@ -33,7 +33,7 @@ type SaveOptions = {
 
 type SaveHooks = {
   /** Called when the server begins to send. */
-  begun?(description: Description): void
+  begun?(description: BackupDescription): void
   progress?(meter: ArchiveMeter): void
   warn(text: string): void
 }

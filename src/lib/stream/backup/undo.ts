@@ -6,7 +6,7 @@ import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {deleteStream} from '../../jetstream/loss/requests.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import type {Description} from './folder.ts'
+import type {BackupDescription} from './folder.ts'
 import type {Upload} from './upload.ts'
 
 const PAUSE_MS = 200
@@ -40,7 +40,7 @@ class StreamChangedError extends CliError {}
 export async function undoRestore(
   api: JetStreamApi,
   upload: Upload,
-  description: Description,
+  description: BackupDescription,
   signal: AbortSignal,
   delayed: (problem: Error) => void,
 ): Promise<boolean> {
@@ -80,7 +80,7 @@ function deadline(signal: AbortSignal, limit: number): Promise<void> {
 async function removeStream(
   api: JetStreamApi,
   upload: Upload,
-  description: Description,
+  description: BackupDescription,
   wasComplete: boolean,
   timeout: number,
 ): Promise<boolean> {
@@ -114,7 +114,7 @@ async function removeStream(
  *
  * @throws StreamChangedError if it has such messages
  */
-function isRestored({config, state}: StreamInfo, {config: wanted, state: saved}: Description): boolean {
+function isRestored({config, state}: StreamInfo, {config: wanted, state: saved}: BackupDescription): boolean {
   const {subjects = [], retention = 'limits', storage = 'file'} = wanted
   const isSame = subjects.length === 0 || isDeepStrictEqual(config.subjects, subjects)
   if (!isSame || config.retention !== retention || config.storage !== storage) return false

@@ -14,7 +14,7 @@ const WINDOW = 16
 const NO_RESPONDERS = 503
 
 /** The result of a restore: the new stream or an error; `gone` if the server no longer listens. */
-export type Verdict = Json | Error | 'gone'
+export type UploadVerdict = Json | Error | 'gone'
 
 export type Upload = {
   /** Rejects if the server refuses, accepts no data for `--timeout` (6), or the connection is lost (5). */
@@ -32,7 +32,7 @@ export type Upload = {
   /** Marks the end of the archive. The result of the restore follows. */
   end(): void
   stop(): void
-  verdict(): Verdict | undefined
+  verdict(): UploadVerdict | undefined
   /** Whether the end of the archive was sent to the server. */
   isEnded(): boolean
   /** Number of chunks of an archive with this size. */
@@ -53,7 +53,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   const concluded = new Promise<void>((resolve) => {
     resolveConcluded = resolve
   })
-  let verdict: Verdict | undefined
+  let verdict: UploadVerdict | undefined
   let isEnded = false
   let isStopped = false
   let timer: NodeJS.Timeout | undefined
@@ -61,7 +61,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   const unused: Buffer[] = []
   const unacknowledged: Buffer[] = []
 
-  const conclude = (result: Verdict) => {
+  const conclude = (result: UploadVerdict) => {
     verdict ??= result
     resolveConcluded()
     if (result instanceof Error) fail(result)

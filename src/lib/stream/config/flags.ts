@@ -180,7 +180,7 @@ export function buildStream(before: StreamConfig, options: StreamOptions): Strea
 /**
  * Adds the default duplicate window to a configuration for a file, because servers set none for streams with sources.
  */
-export function draftOf(config: StreamConfig): StreamConfig {
+export function createDraft(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
   return {...config, duplicate_window: config.duplicate_window ?? defaultWindow(config)}
 }

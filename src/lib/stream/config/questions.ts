@@ -5,7 +5,7 @@ import {defaultWindow} from '../../jetstream/config/stream-fields.ts'
 import {checkName} from '../../jetstream/name.ts'
 import type {StreamSource, Transform} from '../../jetstream/streams.ts'
 import {toJson} from '../../json.ts'
-import {askChoice, askText, askYes, type Check, needAnswers} from '../../output/ask.ts'
+import {askChoice, askText, askYes, type AnswerCheck, needAnswers} from '../../output/ask.ts'
 import {goDuration} from '../../output/human.ts'
 import {writeError} from '../../output/stdout.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
@@ -24,7 +24,7 @@ type Question = {
 /** Shown for the answer `?`. */
 const helpOn = (option: Option) => `--${option}: ${newStreamFlags[option].summary}`
 
-const needed: Check = (answer) => (answer ? undefined : 'a value is needed')
+const needed: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
 const isNoMirror = ({mirror}: StreamOptions) => !mirror
 
 async function askLimit(
@@ -34,7 +34,7 @@ async function askLimit(
   read: (text: string) => Integer | undefined,
   expected: string,
 ): Promise<Integer> {
-  const check: Check = (answer) => (read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined)
+  const check: AnswerCheck = (answer) => (read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined)
   return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
 }
 
@@ -58,7 +58,7 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
     option: 'subjects',
     when: ({mirror, source}) => !mirror && !source,
     ask: async (option) => {
-      const check: Check = (answer) => needed(answer.replaceAll(/[\s,]/g, ''))
+      const check: AnswerCheck = (answer) => needed(answer.replaceAll(/[\s,]/g, ''))
       return [await askText('Subjects', '--subjects', '', check, helpOn(option))]
     },
   },
@@ -72,7 +72,7 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   {
     option: 'replicas',
     ask: async (option) => {
-      const check: Check = (answer) => (/^[1-5]$/.test(answer) ? undefined : 'a number of servers from 1 to 5')
+      const check: AnswerCheck = (answer) => (/^[1-5]$/.test(answer) ? undefined : 'a number of servers from 1 to 5')
       return Number(await askText('Replication', '--replicas', '1', check, helpOn(option)))
     },
   },
@@ -114,7 +114,7 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   {option: 'deny-purge', ask: askAllowed('Allow purging subjects or the entire stream')},
 ]
 
-const checkStreamName: Check = (answer) => {
+const checkStreamName: AnswerCheck = (answer) => {
   try {
     checkName('stream', answer)
   } catch (error) {
@@ -178,7 +178,7 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
   const isMirror = kind === 'mirror'
   const name = isMirror ? kind : `"${source.name}"`
   const title = isMirror ? kind : `${kind} ${name}`
-  const ask = (question: string, check?: Check, initial?: string) => askText(question, flag, initial, check)
+  const ask = (question: string, check?: AnswerCheck, initial?: string) => askText(question, flag, initial, check)
 
   if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag))
     source.consumer = {
@@ -197,14 +197,14 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
   return Object.keys(source).length === 1 ? source.name : toJson(source)
 }
 
-type Ask = (question: string, check?: Check, initial?: string) => Promise<string>
+type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
 
 async function askStart(title: string, ask: Ask): Promise<Partial<StreamSource>> {
   const subject = title.charAt(0).toUpperCase() + title.slice(1)
-  const isCount: Check = (answer) => (/^\d+$/.test(answer) ? undefined : 'not a sequence')
+  const isCount: AnswerCheck = (answer) => (/^\d+$/.test(answer) ? undefined : 'not a sequence')
   const sequence = parseInteger(await ask(`${subject} Start Sequence`, isCount, '0')) ?? 0
   if (sequence > 0) return {opt_start_seq: sequence}
-  const isTime: Check = (answer) =>
+  const isTime: AnswerCheck = (answer) =>
     answer === '' || toRfc3339(answer)
       ? undefined
       : 'not a time such as 2026-01-31 23:59:59 (local) or 2026-01-31T23:59:59Z'

@@ -8,7 +8,7 @@ import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {deliverPolicy} from '../../jetstream/read/ordered.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
-import {describeStart, startOf} from './source.ts'
+import {describeStart, readStart} from './source.ts'
 
 /** How often to check whether a push consumer is empty. */
 const CHECK_MS = 500
@@ -52,7 +52,7 @@ export async function openDurable(
 }
 
 async function createDurable(api: JetStreamApi, stream: string, name: string, flags: SubscribeFlags) {
-  const start = startOf(flags)
+  const start = readStart(flags)
   const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
   const config = {name, durable_name: name, ack_policy: 'explicit', ...deliverPolicy(start), ...filter}
   return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')

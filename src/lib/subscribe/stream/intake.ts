@@ -1,27 +1,27 @@
 import {matcher} from '../../message/subject.ts'
 import type {Delivered, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {type LimitOptions, Limits} from '../reception.ts'
-import type {Details, Origin, Sink} from '../writers.ts'
+import {type LimitOptions, ReceptionLimits} from '../reception.ts'
+import type {Details, MessageOrigin, MessageSink} from '../writers.ts'
 
 /** Passes messages of a stream to a sink until a limit is reached or it is interrupted. */
 export class Intake implements Receiver {
-  private readonly sink: Sink
+  private readonly sink: MessageSink
   private readonly interrupt: AbortSignal
   private readonly over = new AbortController()
   /** Aborted when no more messages are wanted. */
   readonly signal = this.over.signal
-  private readonly limits: Limits
+  private readonly limits: ReceptionLimits
   private readonly subscriptions: ((subject: string) => boolean)[]
   /** Reused for all messages. */
   private readonly details: Required<Details>
 
   /** @param subjects subscriptions that reports distinguish */
-  constructor(options: LimitOptions & {subjects: string[]}, origin: Origin, sink: Sink, interrupt: AbortSignal) {
+  constructor(options: LimitOptions & {subjects: string[]}, origin: MessageOrigin, sink: MessageSink, interrupt: AbortSignal) {
     const {subjects} = options
     this.sink = sink
     this.interrupt = interrupt
-    this.limits = new Limits(
+    this.limits = new ReceptionLimits(
       options,
       () => this.finish(),
       () => this.busy !== undefined,

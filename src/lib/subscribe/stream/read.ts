@@ -4,16 +4,16 @@ import {checkName} from '../../jetstream/name.ts'
 import {streamInfo} from '../../jetstream/streams.ts'
 import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
-import type {Sink} from '../writers.ts'
+import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
-import {describeFrom, describeStart, findStream, slicesOf} from './source.ts'
+import {describeStartFlags, describeStart, findStream, planSlices} from './source.ts'
 
 /** Reads a stream into the sink until a limit is reached or it is interrupted. */
 export async function readStream(
   api: JetStreamApi,
   subjects: string[],
   flags: SubscribeFlags,
-  sink: Sink,
+  sink: MessageSink,
   interrupt: AbortSignal,
   {notice, warn}: {notice(text: string): void; warn(text: string): void},
   isWanted?: LimitOptions['isWanted'],
@@ -34,7 +34,7 @@ export async function readStream(
     const oneByOne = flags.translate !== undefined
     await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
   } else {
-    const slices = await slicesOf(api, stream, subjects, flags, warn)
+    const slices = await planSlices(api, stream, subjects, flags, warn)
     notice(await describe(api, stream, subjects, flags))
     if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
     const names = subjects.length > 0 ? subjects : ['>']
@@ -52,7 +52,7 @@ export async function readStream(
 async function describe(api: JetStreamApi, stream: string, subjects: string[], flags: SubscribeFlags): Promise<string> {
   if (!flags.direct) {
     const names = subjects.length > 0 ? subjects.join(', ') : '>'
-    return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeFrom(flags)}`
+    return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartFlags(flags)}`
   }
   const names = subjects.length > 0 ? subjects : await subjectsOf(api, stream)
   return `Subscribing to JetStream Stream (direct) holding messages with subject ${names.join(', ')} ${describeStart(flags)}`

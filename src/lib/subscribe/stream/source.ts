@@ -36,7 +36,7 @@ export async function findStream(api: JetStreamApi, subjects: string[], name?: s
 }
 
 /** The parts of the stream to read, one after the other. Without subjects, all messages are read. */
-export async function slicesOf(
+export async function planSlices(
   api: JetStreamApi,
   stream: string,
   subjects: string[],
@@ -48,7 +48,7 @@ export async function slicesOf(
     ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
   ])
   const headersOnly = flags['headers-only'] || flags['subjects-only']
-  const slice = {stream, subjects, start: startOf(flags), headersOnly}
+  const slice = {stream, subjects, start: readStart(flags), headersOnly}
   if (flags['terminate-at-end']) {
     const {state, end} = await currentEnd(api, stream, warn)
     return [{...slice, end, retention: state?.retention}]
@@ -62,7 +62,7 @@ export async function slicesOf(
   ]
 }
 
-export function startOf(flags: SubscribeFlags): Start {
+export function readStart(flags: SubscribeFlags): Start {
   if (flags.last) return {last: true}
   if (flags['last-per-subject']) return {lastPerSubject: true}
   if (flags.new) return {new: true}
@@ -71,7 +71,7 @@ export function startOf(flags: SubscribeFlags): Start {
 }
 
 /** The start in the words of the Go client, after `Subscribing to subject orders.>`. */
-export function describeFrom(flags: SubscribeFlags): string {
+export function describeStartFlags(flags: SubscribeFlags): string {
   const {since, 'start-sequence': sequence} = flags
   if (flags.last) return 'from last received message'
   if (flags['last-per-subject']) return 'for last message per subject'

@@ -7,7 +7,7 @@ import {expect, test} from 'vitest'
 import {certificateAuthority} from '../../../support/certs.ts'
 import {nats} from '../../../support/cli.ts'
 import {connectTo, until} from '../../../support/client.ts'
-import {startDam} from '../../../support/dam.ts'
+import {startHoldingProxy} from '../../../support/dam.ts'
 import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
 import {findProgram} from '../../../support/packages.ts'
 import {freePorts, startServer} from '../../../support/server.ts'
@@ -101,7 +101,7 @@ test('30 scrapes leak no connections or files, and promtool accepts the metrics'
 })
 
 test('simultaneous requests share the results', async () => {
-  const dam = await startDam(server, 1)
+  const dam = await startHoldingProxy(server, 1)
   const {scrape, address, running} = await startExporter([ORDERS], {url: dam.url})
   const scrapes = Array.from({length: 5}, scrape)
   await dam.filledBy(running)

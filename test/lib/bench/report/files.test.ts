@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../src/lib/bench/report/figures.ts'
 import {openReports, toCsv, toHgrm} from '../../../../src/lib/bench/report/files.ts'
-import {latencyOf, resultOf, runOf, tail, totals} from '../../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail, totals} from '../../../support/bench-results.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 
 const cellsOf = (csv: string) =>
@@ -15,7 +15,7 @@ const cellsOf = (csv: string) =>
 describe('CSV', () => {
   test('has the columns of the Go client, and rows for each client and the total', () => {
     const csv = toCsv([
-      resultOf('sub', [runOf([{role: 'subscriber'}, {role: 'subscriber', messages: 500, seconds: 0.5}])]),
+      createResult('sub', [createRun([{role: 'subscriber'}, {role: 'subscriber', messages: 500, seconds: 0.5}])]),
     ])
     expect(csv).toBe(
       `#RunID,ClientID,MsgCount,MsgBytes,MsgsPerSec,BytesPerSec,DurationSecs
@@ -28,7 +28,7 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
 
   test('contains latencies in microseconds', () => {
     const csv = toCsv([
-      resultOf('service request', [runOf([{role: 'requester', messages: 5, latency: latencyOf([1])}])]),
+      createResult('service request', [createRun([{role: 'requester', messages: 5, latency: createLatency([1])}])]),
     ])
     const [head, client] = cellsOf(csv)
     expect(head!.slice(7).join()).toBe(
@@ -42,8 +42,8 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
 
   test('distinguishes publishers, subscribers and runs', () => {
     const clients = [{role: 'publisher' as const, latency: tail(10, 1)}, {role: 'subscriber' as const}]
-    const run = runOf(clients, {publishers: totals({messages: 7})})
-    const rows = cellsOf(toCsv([resultOf('pubsub', [run, run], {name: 'mix'})])).slice(1)
+    const run = createRun(clients, {publishers: totals({messages: 7})})
+    const rows = cellsOf(toCsv([createResult('pubsub', [run, run], {name: 'mix'})])).slice(1)
     expect(rows.map(([id, client]) => `${id} ${client}`)).toEqual(
       [1, 2].flatMap((n) => ['P0', 'S0', 'publishers', 'total'].map((client) => `RUN-mix-${n} ${client}`)),
     )
@@ -52,16 +52,16 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
   })
 
   test('quotes a name with a comma', () => {
-    expect(toCsv([resultOf('pub', undefined, {name: 'a,"b"'})])).toContain('\n"RUN-a,""b""",P0,')
+    expect(toCsv([createResult('pub', undefined, {name: 'a,"b"'})])).toContain('\n"RUN-a,""b""",P0,')
   })
 })
 
 describe('the percentile distribution', () => {
   test('has the format of HdrHistogram, and includes all runs', () => {
     const text = toHgrm([
-      resultOf(
+      createResult(
         'latency',
-        [tail(1000, 1), tail(500, 2)].map((latency) => runOf([{latency}])),
+        [tail(1000, 1), tail(500, 2)].map((latency) => createRun([{latency}])),
       ),
     ])!
     const [head, empty, ...lines] = text.split('\n')
@@ -73,15 +73,15 @@ describe('the percentile distribution', () => {
   })
 
   test('needs latencies; several results have their names in comments', () => {
-    expect(toHgrm([resultOf('sub')])).toBeUndefined()
-    const runs = [runOf([{latency: tail(10, 1)}])]
-    const text = toHgrm([resultOf('latency', runs, {name: 'a\nb'}), resultOf('sub'), resultOf('latency', runs)])!
+    expect(toHgrm([createResult('sub')])).toBeUndefined()
+    const runs = [createRun([{latency: tail(10, 1)}])]
+    const text = toHgrm([createResult('latency', runs, {name: 'a\nb'}), createResult('sub'), createResult('latency', runs)])!
     expect(text.match(/^#\[[a-z].*\]$/gm)).toEqual(['#[a b: request]', '#[latency: request]'])
   })
 })
 
 describe('files', () => {
-  const results = () => labelled([resultOf('latency', [runOf([{latency: tail(10, 1)}])])])
+  const results = () => labelled([createResult('latency', [createRun([{latency: tail(10, 1)}])])])
 
   test('are written completely, also through links, and can be read by all users', async () => {
     const folder = temporaryFolder()
@@ -108,7 +108,7 @@ describe('files', () => {
   test('are not written without latencies', async () => {
     const folder = temporaryFolder()
     const hgrm = join(folder, 'a.hgrm')
-    const sentences = await openReports({hgrm}, () => {}).write(labelled([resultOf('sub')]), {})
+    const sentences = await openReports({hgrm}, () => {}).write(labelled([createResult('sub')]), {})
     expect(sentences).toEqual([`Not saved: ${hgrm}, because no latencies were measured`])
     expect(readdirSync(folder)).toEqual([])
   })

@@ -5,11 +5,11 @@ import type {Page} from 'playwright-core'
 import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../src/lib/bench/report/figures.ts'
 import {linearAxis, logAxis, percentileAxis, short, timeAxis} from '../../../../src/lib/bench/report/html/chart.ts'
-import {ratesOf} from '../../../../src/lib/bench/report/html/charts.ts'
+import {listRates} from '../../../../src/lib/bench/report/html/charts.ts'
 import {html} from '../../../../src/lib/bench/report/html/markup.ts'
 import {toHtml} from '../../../../src/lib/bench/report/html/page.ts'
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
-import {latencyOf, resultOf, runOf, tail} from '../../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail} from '../../../support/bench-results.ts'
 import {findChromium, NO_CHROMIUM, startBrowser} from '../../../support/chromium.ts'
 import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
 
@@ -18,13 +18,13 @@ const EVIL = `</script></style></pre><img src=x onerror=alert(1)>"'&\u202e\u0007
 const two = (median: number) =>
   [1, 2].map((n) => ({role: 'requester' as const, messages: 1000 * n, seconds: 2, latency: tail(1000, median)}))
 const measured = (kind: 'service request' | 'js pub sync' = 'service request') =>
-  resultOf(kind, [runOf(two(1)), runOf(two(2)), runOf(two(3))], {plan: {rate: 2000}})
+  createResult(kind, [createRun(two(1)), createRun(two(2)), createRun(two(3))], {plan: {rate: 2000}})
 
 /** A result with hostile markup in every text that other users or machines can set. */
 function evil(): BenchmarkResult {
   const client = {...two(1)[0]!, agent: EVIL}
   const errors = {errors: 1, error_messages: [{message: EVIL, count: 1}]}
-  const result = resultOf('js pub sync', [runOf([client], errors)], {
+  const result = createResult('js pub sync', [createRun([client], errors)], {
     name: EVIL,
     id: EVIL,
     timed: EVIL,
@@ -56,7 +56,7 @@ function evil(): BenchmarkResult {
 
 describe('markup', () => {
   test('shows the command line, sizes with units, and the warnings of a comparison instead of those of results', () => {
-    const result = resultOf('js pub sync', undefined, {
+    const result = createResult('js pub sync', undefined, {
       command: 'nats bench js pub sync x --create',
       plan: {stream: {name: 'S', create: true, maxBytes: 1024 ** 3}},
       warnings: ['own'],
@@ -115,7 +115,7 @@ describe('axes', () => {
 
 describe('the rate over time', () => {
   const of = (messages: number[], seconds: number) =>
-    ratesOf({...runOf([{}]), seconds, timeline: {interval_ms: 100, messages}}).map(([x, y]) => [
+    listRates({...createRun([{}]), seconds, timeline: {interval_ms: 100, messages}}).map(([x, y]) => [
       Number(x.toFixed(3)),
       Math.round(y),
     ])
@@ -152,13 +152,13 @@ describe('the rate over time', () => {
 })
 
 test('a page can show runs without messages', () => {
-  const empty = resultOf('sub', [
-    runOf([{messages: 0, seconds: 0, rate: 0, byte_rate: 0}], {timeline: {interval_ms: 100, messages: []}}),
+  const empty = createResult('sub', [
+    createRun([{messages: 0, seconds: 0, rate: 0, byte_rate: 0}], {timeline: {interval_ms: 100, messages: []}}),
   ])
   const page = toHtml(labelled([empty]))
   expect(page).toContain('The runs were too short')
   expect(page).not.toMatch(/NaN|Infinity|undefined/)
-  const one = resultOf('latency', [runOf([{latency: latencyOf([0])}])])
+  const one = createResult('latency', [createRun([{latency: createLatency([0])}])])
   expect(toHtml(labelled([one, empty]))).not.toMatch(/NaN|Infinity|undefined/)
 })
 
@@ -167,7 +167,7 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
   const browser = program ? await startBrowser(program) : undefined
   const pages: Record<string, BenchmarkResult[]> = {
     one: [measured()],
-    several: [measured(), measured('js pub sync'), resultOf('sub')],
+    several: [measured(), measured('js pub sync'), createResult('sub')],
     evil: [evil()],
   }
 

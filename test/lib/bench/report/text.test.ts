@@ -3,7 +3,7 @@ import {renderDistribution, renderLines, renderResult} from '../../../../src/lib
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
 import type {Text} from '../../../../src/lib/output/gate.ts'
 import {Span} from '../../../../src/lib/output/gate.ts'
-import {latencyOf, resultOf, runOf, tail, totals} from '../../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail, totals} from '../../../support/bench-results.ts'
 
 const linesOf = ({plan, runs}: BenchmarkResult) => String(renderLines(plan, runs[0]!))
 const on = (columns: number, text: Text) =>
@@ -11,14 +11,14 @@ const on = (columns: number, text: Text) =>
 
 describe('the lines of the Go client', () => {
   test('one client has one line', () => {
-    expect(linesOf(resultOf('sub', [runOf([{role: 'subscriber', messages: 749_226}])]))).toBe(
+    expect(linesOf(createResult('sub', [createRun([{role: 'subscriber', messages: 749_226}])]))).toBe(
       '\nNATS Core NATS subscriber stats: 749,226 msgs/sec ~ 92 MiB/sec\n',
     )
   })
 
   test('latencies have up to two decimals', () => {
     const latency = {
-      ...latencyOf([1]),
+      ...createLatency([1]),
       min: 0.07,
       mean: 4.143,
       max: 5410.6,
@@ -27,21 +27,21 @@ describe('the lines of the Go client', () => {
       p99: 1,
       p999: 2,
     }
-    expect(linesOf(resultOf('js pub sync', [runOf([{latency}], {latency})]))).toBe(
+    expect(linesOf(createResult('js pub sync', [createRun([{latency}], {latency})]))).toBe(
       '\nNATS JetStream synchronous publisher stats: 1,000 msgs/sec ~ 125 KiB/sec ~ min: 0.07us ~ avg: 4.14us ~ max: 5,410.6us ~ P50: 9us ~ P90: 1,234.57us ~ P99: 1us ~ P99.9: 2us\n',
     )
   })
 
   test('terminals show latencies only in the chart', () => {
-    const latency = latencyOf([489_160])
-    const {plan, runs} = resultOf('pub', [runOf([{latency}], {latency})])
+    const latency = createLatency([489_160])
+    const {plan, runs} = createResult('pub', [createRun([{latency}], {latency})])
     expect(on(80, renderLines(plan, runs[0]!))).toBe('\nCore NATS publisher stats: 1,000 msgs/sec ~ 125 KiB/sec\n')
   })
 
   test('several clients have a line each, and totals', () => {
-    const latency = {...latencyOf([1]), min: 1, mean: 2, max: 5, stddev: 3, p50: 4, p90: 5, p99: 5, p999: 5}
+    const latency = {...createLatency([1]), min: 1, mean: 2, max: 5, stddev: 3, p50: 4, p90: 5, p99: 5, p999: 5}
     const clients = [4, 3, 3].map((messages, i) => ({messages, seconds: [0.5, 0.4, 0.6][i]!}))
-    const [, ...lines] = linesOf(resultOf('pub', [runOf(clients, {latency})])).split('\n')
+    const [, ...lines] = linesOf(createResult('pub', [createRun(clients, {latency})])).split('\n')
     expect(lines).toEqual([
       '  [1] 8 msgs/sec ~ 1.0 KiB/sec (4 msgs)',
       '  [2] 7.5 msgs/sec ~ 960 B/sec (3 msgs)',
@@ -56,8 +56,8 @@ describe('the lines of the Go client', () => {
 
   test('publishers and subscribers have separate lines', () => {
     const clients = [{role: 'publisher' as const}, {role: 'subscriber' as const, messages: 900, lost: 100}]
-    const run = runOf(clients, {publishers: totals(), ...totals({messages: 900, lost: 100})})
-    expect(linesOf(resultOf('pubsub', [run])).split('\n')).toEqual([
+    const run = createRun(clients, {publishers: totals(), ...totals({messages: 900, lost: 100})})
+    expect(linesOf(createResult('pubsub', [run])).split('\n')).toEqual([
       '',
       'NATS Core NATS publisher stats: 1,000 msgs/sec ~ 125 KiB/sec',
       '',
@@ -67,7 +67,7 @@ describe('the lines of the Go client', () => {
   })
 
   test('only the first 100 clients have a line', () => {
-    const lines = linesOf(resultOf('pub', [runOf(Array(1000).fill({messages: 1}))])).split('\n')
+    const lines = linesOf(createResult('pub', [createRun(Array(1000).fill({messages: 1}))])).split('\n')
     expect(lines).toHaveLength(106)
     expect(lines).toContain('  … and 900 clients more')
   })
@@ -75,10 +75,10 @@ describe('the lines of the Go client', () => {
 
 describe('a result', () => {
   test('shows faults only if there are any', () => {
-    expect(String(renderResult(resultOf('sub')))).not.toMatch(/Lost|Errors|Retries/)
+    expect(String(renderResult(createResult('sub')))).not.toMatch(/Lost|Errors|Retries/)
     const errors = Array.from({length: 7}, (_, i) => ({message: `fault ${i}`, count: 7 - i}))
-    const run = runOf([{}], {errors: 28, error_messages: errors, retries: 2000, reconnects: 1, interrupted: true})
-    const text = String(renderResult(resultOf('js pub async', [run], {plan: {rate: 2000}})))
+    const run = createRun([{}], {errors: 28, error_messages: errors, retries: 2000, reconnects: 1, interrupted: true})
+    const text = String(renderResult(createResult('js pub async', [run], {plan: {rate: 2000}})))
     expect(text).toContain(`
     Target Rate: 2,000 msgs/sec
   Achieved Rate: 1,000 msgs/sec (50.0%)
@@ -98,14 +98,14 @@ describe('a result', () => {
 
   test('compares the target rate with the publishers', () => {
     const clients = [{role: 'publisher' as const}, {role: 'subscriber' as const}, {role: 'subscriber' as const}]
-    const run = runOf(clients, {publishers: totals(), ...totals({messages: 2000})})
-    const text = String(renderResult(resultOf('pubsub', [run], {plan: {rate: 1000}})))
+    const run = createRun(clients, {publishers: totals(), ...totals({messages: 2000})})
+    const text = String(renderResult(createResult('pubsub', [run], {plan: {rate: 1000}})))
     expect(text).toContain('Achieved Rate: 1,000 msgs/sec (100.0%)')
   })
 
   test('shows the run with the median rate, and a table of all runs', () => {
-    const runs = [300, 100, 200].map((messages) => runOf([{messages, latency: tail(1000, messages / 100)}]))
-    const text = String(renderResult(resultOf('service request', runs)))
+    const runs = [300, 100, 200].map((messages) => createRun([{messages, latency: tail(1000, messages / 100)}]))
+    const text = String(renderResult(createResult('service request', runs)))
     expect(text).toContain('NATS Core NATS service requester stats: 200 msgs/sec')
     expect(text).toContain('Run 3 of 3, with the median rate.')
     const rows = text.split('\n').filter((line) => line.startsWith('│'))
@@ -130,7 +130,7 @@ describe('a result', () => {
 
 describe('the distribution', () => {
   test('has a bar for each percentile, on a logarithmic scale', () => {
-    expect(on(60, renderDistribution(latencyOf([0.01, 0.1, 1, 10])))).toMatchInlineSnapshot(`
+    expect(on(60, renderDistribution(createLatency([0.01, 0.1, 1, 10])))).toMatchInlineSnapshot(`
       "Latency of request: 4 samples, mean 2.78ms, standard deviation 4.19ms
 
                      1µs        10µs       100µs      1ms     10ms
@@ -159,11 +159,11 @@ describe('the distribution', () => {
   })
 
   test('limits percentiles to the extremes', () => {
-    const latency = {...latencyOf(Array(100).fill(1.2345)), max: 1230, min: 1230}
+    const latency = {...createLatency(Array(100).fill(1.2345)), max: 1230, min: 1230}
     expect(on(80, renderDistribution(latency)).match(/1\.\d\dms/g)).toEqual(Array(7).fill('1.23ms'))
   })
 
   test('accepts latencies of 0', () => {
-    expect(on(80, renderDistribution(latencyOf([0, 0])))).toContain('  min  0s')
+    expect(on(80, renderDistribution(createLatency([0, 0])))).toContain('  min  0s')
   })
 })

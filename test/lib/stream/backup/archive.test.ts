@@ -6,7 +6,7 @@ import {CliError, NotFoundError} from '../../../../src/lib/errors.ts'
 import {
   ArchiveMeter,
   archivePath,
-  type Description,
+  type BackupDescription,
   PendingBackup,
   readDescription,
 } from '../../../../src/lib/stream/backup/folder.ts'
@@ -68,7 +68,7 @@ describe('a pending backup', () => {
     config: {name: 'S', unknown_field: 7},
     state: {messages: 1},
     archive: {size: 3, digest: 'SHA-256=x'},
-  } as unknown as Description
+  } as unknown as BackupDescription
 
   test('does not count as a backup before it is complete', async () => {
     const folder = join(temporaryFolder(), 'deep', 'new')
@@ -111,9 +111,9 @@ describe('a pending backup', () => {
     utimesSync(left, 0, 0)
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'two')
-    await second.complete({...description, config: {name: 'SECOND'}} as Description, () => {})
+    await second.complete({...description, config: {name: 'SECOND'}} as BackupDescription, () => {})
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('two')
-    await first.complete({...description, config: {name: 'FIRST'}} as Description, () => {})
+    await first.complete({...description, config: {name: 'FIRST'}} as BackupDescription, () => {})
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('one')
     expect(readDescription(folder).config.name).toBe('FIRST')
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])

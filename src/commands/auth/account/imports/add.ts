@@ -7,7 +7,7 @@ import {
   completeImport,
   importFlags,
   renderImport,
-  sourceOf,
+  findSourceAccount,
   withImport,
 } from '../../../../lib/auth/imports.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
@@ -40,7 +40,7 @@ export default class AuthAccountImportsAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountImportsAdd)
-    const {key, source} = sourceOf(account, flags.source ?? (await askText('Account to import from', '--source')))
+    const {key, source} = findSourceAccount(account, flags.source ?? (await askText('Account to import from', '--source')))
     const token = flags.activation === undefined ? undefined : await readText(flags.activation)
     const wanted: Import = {
       name: args.name,

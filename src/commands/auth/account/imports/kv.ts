@@ -1,7 +1,7 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {importsOfBucket} from '../../../../lib/auth/exports.ts'
-import {completeImport, sourceOf, withImport} from '../../../../lib/auth/imports.ts'
+import {completeImport, findSourceAccount, withImport} from '../../../../lib/auth/imports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
 import {Args, examples} from '../../../../lib/flags.ts'
 import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
@@ -22,7 +22,7 @@ export default class AuthAccountImportsKv extends AccountCommand {
   async run() {
     const {args, account} = await this.parseAccount(AuthAccountImportsKv)
     const {bucket, prefix} = args
-    const {key, source} = sourceOf(account, args.source)
+    const {key, source} = findSourceAccount(account, args.source)
     const imports = importsOfBucket(bucket, prefix, key).map((wanted) => completeImport(account, wanted, source))
 
     await changeAccount(account, ({nats}) => {

@@ -5,7 +5,7 @@ import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {newKey} from '../../../../lib/auth/nkeys.ts'
 import {renderRole} from '../../../../lib/auth/render.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {rolesOf} from '../../../../lib/auth/store.ts'
+import {listRoles} from '../../../../lib/auth/store.ts'
 import {applyUserFlags, NO_LIMITS, userFlags} from '../../../../lib/auth/user-limits.ts'
 import {CliError, ExitCode} from '../../../../lib/errors.ts'
 import {Args, examples, filterFlag} from '../../../../lib/flags.ts'
@@ -28,7 +28,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
     const name = args.role ?? (await askText('Name of the role', 'ROLE'))
-    if (rolesOf(account).some(({role}) => role === name))
+    if (listRoles(account).some(({role}) => role === name))
       throw new CliError(`account ${account.name} has a role ${name} already`, {exitCode: ExitCode.Conflict})
     const key = newKey('account')
     const role: Role = {

@@ -1,6 +1,6 @@
 import type {Rules} from '../../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {accountArg, signingKeysOf} from '../../../../lib/auth/select.ts'
+import {accountArg, listSigningKeys} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 import {number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
@@ -14,7 +14,7 @@ export default class AuthAccountKeysLs extends AccountCommand {
 
   async run() {
     const {account} = await this.parseAccount(AuthAccountKeysLs)
-    const keys = signingKeysOf(account)
+    const keys = listSigningKeys(account)
 
     const rows = keys.map(({role = '', key, description = '', template}) => {
       if (!template) return [role, key, 'signs any user', '', '', '']

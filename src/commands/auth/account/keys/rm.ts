@@ -1,7 +1,7 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {accountArg, findRole, operatorFlag} from '../../../../lib/auth/select.ts'
-import {usersOf} from '../../../../lib/auth/store.ts'
+import {listUsers} from '../../../../lib/auth/store.ts'
 import {confirmation, examples, text} from '../../../../lib/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
 
@@ -21,7 +21,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
   async run() {
     const {flags, account} = await this.parseAccount(AuthAccountKeysRm)
     const {key, role} = findRole(account, flags.key)
-    const users = usersOf(account).filter(({claims}) => claims.iss === key)
+    const users = listUsers(account).filter(({claims}) => claims.iss === key)
     const also = users.length > 0 ? `, and lock out ${counted(users.length, 'user')}` : ''
     const effect = `${role ? `the role ${role}` : `the key ${key}`} of account ${account.name}${also}`
     const result = {public_key: key, role, users: users.map(({name}) => name)}

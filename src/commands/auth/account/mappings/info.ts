@@ -1,5 +1,5 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, renderMapping, sourceArg, targetsOf} from '../../../../lib/auth/mappings.ts'
+import {askSource, renderMapping, sourceArg, listTargets} from '../../../../lib/auth/mappings.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 
@@ -14,7 +14,7 @@ export default class AuthAccountMappingsInfo extends AccountCommand {
     const {args, account} = await this.parseAccount(AuthAccountMappingsInfo)
     const {claims} = account
     const source = args.source ?? (await askSource())
-    const targets = targetsOf(claims.nats.mappings, source)
+    const targets = listTargets(claims.nats.mappings, source)
 
     this.log(renderMapping(source, targets))
     return {[source]: targets}

@@ -1,5 +1,5 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {weightOf} from '../../../../lib/auth/mappings.ts'
+import {getWeight} from '../../../../lib/auth/mappings.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
@@ -17,7 +17,7 @@ export default class AuthAccountMappingsLs extends AccountCommand {
     const {mappings = {}} = claims.nats
 
     const rows = Object.entries(mappings).flatMap(([source, targets]) =>
-      targets.map((target) => [source, target.subject, weightOf(target), target.cluster ?? '']),
+      targets.map((target) => [source, target.subject, getWeight(target), target.cluster ?? '']),
     )
     const head = ['Source Subject', 'Target Subject', 'Weight', 'Cluster']
     if (rows.length === 0) this.log('No mappings defined')

@@ -1,6 +1,6 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, sourceArg, targetsOf} from '../../../../lib/auth/mappings.ts'
+import {askSource, sourceArg, listTargets} from '../../../../lib/auth/mappings.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
 import {confirmation, examples} from '../../../../lib/flags.ts'
 
@@ -15,7 +15,7 @@ export default class AuthAccountMappingsRm extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsRm)
     const source = args.source ?? (await askSource())
-    const removed = targetsOf(account.claims.nats.mappings, source)
+    const removed = listTargets(account.claims.nats.mappings, source)
     if (flags['dry-run']) return this.preview(`delete mapping {${source}}`, {[source]: removed})
 
     await changeAccount(account, ({nats}) => {

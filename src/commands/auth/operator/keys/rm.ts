@@ -1,6 +1,6 @@
 import {changeOperator} from '../../../../lib/auth/change.ts'
 import {chooseOperator, findOne} from '../../../../lib/auth/select.ts'
-import {accountsOf} from '../../../../lib/auth/store.ts'
+import {listAccounts} from '../../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
 import {Args, confirmation, examples} from '../../../../lib/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
@@ -22,7 +22,7 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     const operator = await chooseOperator(args.name)
     const keys = operator.claims.nats.signing_keys ?? []
     const key = findOne(keys, args.key, {noun: 'signing key', names: (one) => [one], label: (one) => one})
-    const signed = accountsOf(operator).filter(({claims}) => claims.iss === key)
+    const signed = listAccounts(operator).filter(({claims}) => claims.iss === key)
     const also = signed.length > 0 ? `, which has signed ${counted(signed.length, 'account')}` : ''
     const result = {public_key: key, accounts: signed.map(({name}) => name)}
     if (flags['dry-run']) return this.preview(`remove the signing key ${key}${also}`, result)

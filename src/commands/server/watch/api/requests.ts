@@ -4,7 +4,7 @@ import {count, duration, examples, Flags, filterFlag, withFallbacks} from '../..
 import {tryJson} from '../../../../lib/jetstream/api.ts'
 import {dateTime, goDuration, number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
-import {interval, RequestCounts, requestOf, WatchCommand} from '../../../../lib/server/watch.ts'
+import {interval, RequestCounts, nameApiRequest, WatchCommand} from '../../../../lib/server/watch.ts'
 import {conform} from '../../../../lib/system/conform.ts'
 import {accountId} from '../../../../lib/system/servers.ts'
 
@@ -56,7 +56,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
         }
         const owner = accountOf(message)
         if (wanted && owner !== wanted) return
-        counts.add({account: owner, request: requestOf(message.subject, naming)})
+        counts.add({account: owner, request: nameApiRequest(message.subject, naming)})
       },
     })
 

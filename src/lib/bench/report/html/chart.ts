@@ -3,7 +3,7 @@ import {html, type Markup, px} from './markup.ts'
 
 export type Point = [x: number, y: number]
 
-export type Line = {
+export type ChartLine = {
   points: Point[]
   color: number
   /** For runs without the median rate. */
@@ -27,9 +27,9 @@ export type Chart = {
   title: string
   /** For screen readers. */
   description: string
-  x: Axis
-  y: Axis
-  lines: Line[]
+  x: ChartAxis
+  y: ChartAxis
+  lines: ChartLine[]
   goal?: {value: number; label: string} | undefined
   tips?: Tip[]
 }
@@ -63,7 +63,7 @@ ${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
 }
 
 /** The marks of the horizontal axis, without labels that would overlap. */
-function columns({ticks}: Axis, left: Scale, bottom: number, right: number): Markup[] {
+function columns({ticks}: ChartAxis, left: Scale, bottom: number, right: number): Markup[] {
   let end = -Infinity
   return ticks.flatMap(({value, label}) => {
     const at = left(value)
@@ -75,7 +75,7 @@ function columns({ticks}: Axis, left: Scale, bottom: number, right: number): Mar
   })
 }
 
-function drawLine({points, color, faint, steps, filled}: Line, left: Scale, top: Scale, bottom: number): Markup {
+function drawLine({points, color, faint, steps, filled}: ChartLine, left: Scale, top: Scale, bottom: number): Markup {
   const moves = points.map(([x, y], i) => {
     if (i === 0) return `M${px(left(x))} ${px(top(y))}`
     return steps ? `V${px(top(y))}H${px(left(x))}` : `L${px(left(x))} ${px(top(y))}`
@@ -108,10 +108,10 @@ function drawTip({from, to, title, values}: Tip, left: Scale, top: Scale, {width
 }
 
 /** An axis: its marks, and the position of each value from 0 to 1. */
-export type Axis = {ticks: {value: number; label: string}[]; at: Scale}
+export type ChartAxis = {ticks: {value: number; label: string}[]; at: Scale}
 
 /** An axis from 0 with about `count` marks at round numbers. It ends at a mark. */
-export function linearAxis(largest: number, count: number, format: (value: number) => string): Axis {
+export function linearAxis(largest: number, count: number, format: (value: number) => string): ChartAxis {
   const span = largest > 0 ? largest : 1
   const rough = span / count
   const power = 10 ** Math.floor(Math.log10(rough))
@@ -124,7 +124,7 @@ export function linearAxis(largest: number, count: number, format: (value: numbe
 }
 
 /** An axis of time, which ends with the last value. */
-export function timeAxis(seconds: number, count: number): Axis {
+export function timeAxis(seconds: number, count: number): ChartAxis {
   const {ticks} = linearAxis(seconds, count, (value) => `${Number(value.toPrecision(6))} s`)
   return {ticks: ticks.filter(({value}) => value <= seconds * (1 + 1e-9)), at: (value) => value / (seconds || 1)}
 }
@@ -132,7 +132,7 @@ export function timeAxis(seconds: number, count: number): Axis {
 /**
  * A logarithmic axis with marks at 1, 2 and 5 of each power of ten; with more than `most` marks, only at the powers.
  */
-export function logAxis(smallest: number, largest: number, most: number, format: (value: number) => string): Axis {
+export function logAxis(smallest: number, largest: number, most: number, format: (value: number) => string): ChartAxis {
   const marks = (digits: number[]) => {
     const from = Math.floor(Math.log10(smallest))
     const powers = Array.from({length: Math.ceil(Math.log10(largest)) - from + 1}, (_, i) => 10 ** (from + i))
@@ -154,7 +154,7 @@ export function logAxis(smallest: number, largest: number, most: number, format:
 const PERCENTILES = ['0%', '50%', '90%', '99%', '99.9%', '99.99%', '99.999%', '99.9999%', '99.99999%']
 
 /** The axis of percentiles, logarithmic in 1/(1 - p). @param largest the highest 1/(1 - p): the number of samples */
-export function percentileAxis(largest: number): Axis {
+export function percentileAxis(largest: number): ChartAxis {
   const end = Math.max(10, largest)
   const ticks = PERCENTILES.map((label, i) => ({value: i < 2 ? i + 1 : 10 ** (i - 1), label}))
   return {ticks: ticks.filter(({value}) => value <= end), at: (value) => Math.log(value) / Math.log(end)}

@@ -1,12 +1,12 @@
 import {largest, smallest} from '../../../integers.ts'
 import type {Run} from '../../result.ts'
 import type {LatencyStats} from '../../tally.ts'
-import {type LabelledResult, latency, medianRun, percentilesOf, rate, tick} from '../figures.ts'
+import {type LabelledResult, latency, medianRun, createPercentileReader, rate, tick} from '../figures.ts'
 import {
-  type Axis,
+  type ChartAxis,
   type Chart,
   drawChart,
-  type Line,
+  type ChartLine,
   linearAxis,
   logAxis,
   type Point,
@@ -27,7 +27,7 @@ const MAX_TIP_VALUES = 12
 /** Number of places with a tip. */
 const PLACES = 80
 
-type Curve = Line & {label: string; read: (x: number) => number | undefined}
+type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
 
 /** The lines of all runs. Those with the median rate are drawn over the others. */
 const curvesOf = (shown: Shown[], pointsOf: (run: Run) => Point[], read: (points: Point[]) => Curve['read']): Curve[] =>
@@ -46,7 +46,7 @@ const yOf = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y])
 
 type Diagram = Omit<Chart, 'x' | 'y' | 'lines' | 'tips'> & {
   curves: Curve[]
-  axes(isNarrow: boolean): {x: Axis; y: Axis}
+  axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}
   /** The edges of the places with tips, and the texts of the tips. */
   edges: number[]
   middle(from: number, to: number): number
@@ -75,7 +75,7 @@ function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: 
 export function rateChart(shown: Shown[]): Markup | undefined {
   const readAt = (points: Point[]) => (x: number) =>
     x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
-  const curves = curvesOf(shown, ratesOf, readAt).map(
+  const curves = curvesOf(shown, listRates, readAt).map(
     (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
   )
   if (curves.length === 0) return undefined
@@ -97,7 +97,7 @@ export function rateChart(shown: Shown[]): Markup | undefined {
 }
 
 /** The mean rate of each interval, at its end; and of the first interval also at its start. */
-export function ratesOf({timeline, seconds}: Run): Point[] {
+export function listRates({timeline, seconds}: Run): Point[] {
   const {messages} = timeline
   const interval = timeline.interval_ms / 1000
   const last = messages.indexOf(messages.at(-1) ?? 0)
@@ -144,7 +144,7 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
 /** Latencies in microseconds by 1/(1 - p), up to the number of samples. */
 function percentilePoints(measured: LatencyStats): Point[] {
   const {count, max} = measured
-  const at = percentilesOf(measured)
+  const at = createPercentileReader(measured)
   // A logarithmic axis has no 0.
   const positive = (microseconds: number) => Math.max(0.001, microseconds)
   if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])

@@ -4,17 +4,17 @@ import {planFacts} from '../../plan.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result.ts'
 import type {Totals} from '../../tally.ts'
 import {
-  cellOf,
-  columnsOf,
+  formatCell,
+  selectColumns,
   type FigureName,
   figure,
-  figureOf,
+  summarizeFigure,
   latency,
   medianRun,
-  percentilesOf,
+  createPercentileReader,
   rate,
 } from '../figures.ts'
-import {groupsOf} from '../text.ts'
+import {listGroups} from '../text.ts'
 import type {Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
@@ -29,7 +29,7 @@ const CLIENT_COLUMNS: FigureName[] = [
   ...(['messages', 'rate', 'byte_rate', 'seconds', 'p50', 'p99', 'errors', 'lost', 'duplicates'] as const),
 ]
 
-const seconds = (run: Run) => cellOf('seconds', run.seconds)
+const seconds = (run: Run) => formatCell('seconds', run.seconds)
 
 /** The settings of a plan: `clients 4`, `msg-size 128 B` and so on; and the command line. */
 export function facts({plan, command}: BenchmarkResult): Markup {
@@ -48,7 +48,7 @@ export function percentileTable(shown: Shown[]): Markup {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []
     const {count, min, max} = measured
-    const at = percentilesOf(measured)
+    const at = createPercentileReader(measured)
     const hasSamples = (percentile: number) => count >= 100 / (100 - percentile) - 1e-6
     const values = PERCENTILES.map((percentile) => (hasSamples(percentile) ? latency(at(percentile)) : ''))
     return [[label, number(count), latency(min), ...values, latency(max)]]
@@ -62,16 +62,16 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
   const run = medianRun(result)?.run
   if (!run) return undefined
   const hasAgents = run.clients.some(({agent}) => agent !== undefined)
-  const columns = columnsOf([run, ...run.clients], CLIENT_COLUMNS)
+  const columns = selectColumns([run, ...run.clients], CLIENT_COLUMNS)
   const row = (client: string | number, role: string, agent: string | undefined, totals: Totals): Cells => [
     client,
     role,
     ...(hasAgents ? [agent] : []),
-    ...columns.map((name) => cellOf(name, figure(name).of(totals))),
+    ...columns.map((name) => formatCell(name, figure(name).of(totals))),
   ]
   const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...headsOf(columns)]
   const rows = run.clients.slice(0, MAX_CLIENTS).map((client) => row(client.client, client.role, client.agent, client))
-  const totals = groupsOf(result.plan, run).map(({role, totals}) => row('All', `${role}s`, '', totals))
+  const totals = listGroups(result.plan, run).map(({role, totals}) => row('All', `${role}s`, '', totals))
   const more = run.clients.length - MAX_CLIENTS
   return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${number(more)} more clients are listed in the JSON result.</p>`}`
 }
@@ -125,12 +125,12 @@ export function headline(result: BenchmarkResult): Markup {
   const duration = run && `${counted(run.messages, 'message')} in ${seconds(run)} s`
   const range = runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
   const time = (name: FigureName, title: string) => {
-    const measured = figureOf(result, name)
+    const measured = summarizeFigure(result, name)
     if (!measured) return undefined
     const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(latency(measured.value)) ?? []
     return tile(title, amount, unit, runs.length > 1 ? `median of ${runs.length} runs` : run?.latency?.of)
   }
-  const [size = '', unit = ''] = bytes(figureOf(result, 'byte_rate')?.value ?? 0).split(' ')
+  const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
 ${tile('Messages per second', rate(all.median), '', range, 'main')}
 ${tile('Bytes per second', size, unit, 'including headers')}
@@ -142,7 +142,7 @@ const tile = (name: string, amount: string, unit: string, more: string | undefin
   html`<div class="tile ${kind}"><div class="name">${name}</div><div class="number ${color}">${amount}<small>${unit}</small></div><div class="more">${more}</div></div>`
 
 function faultTile(result: BenchmarkResult): Markup {
-  const faults = FAULTS.map((name) => ({name, count: figureOf(result, name)?.value ?? 0})).filter(
+  const faults = FAULTS.map((name) => ({name, count: summarizeFigure(result, name)?.value ?? 0})).filter(
     ({count}) => count > 0,
   )
   const [first, ...others] = faults
@@ -165,24 +165,24 @@ const headsOf = (columns: FigureName[]) => columns.map((name) => figure(name).he
 
 export function resultTable(shown: Shown[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
-  const columns = columnsOf(runs, COLUMNS)
+  const columns = selectColumns(runs, COLUMNS)
   const rows = shown.map(({result, label, color, base: first}) => [
     html`<span class="c${color % 8}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
-      const [value, base] = [figureOf(result, name)?.value, figureOf(first, name)?.value]
+      const [value, base] = [summarizeFigure(result, name)?.value, summarizeFigure(first, name)?.value]
       if (value === undefined) return undefined
       const ratio =
         result !== first && base ? html`<span class="ratio">${(value / base).toFixed(2)}x</span>` : undefined
-      return html`${cellOf(name, value)}${ratio}`
+      return html`${formatCell(name, value)}${ratio}`
     }),
   ])
   return table('Results', ['Result', ...headsOf(columns)], rows)
 }
 
 export function runTable(result: BenchmarkResult): Markup {
-  const columns = columnsOf(result.runs, COLUMNS)
+  const columns = selectColumns(result.runs, COLUMNS)
   const median = medianRun(result)?.index
-  const cells = (one: BenchmarkResult) => columns.map((name) => cellOf(name, figureOf(one, name)?.value))
+  const cells = (one: BenchmarkResult) => columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
   const nameOf = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
   const rows = result.runs.map((run: Run, i): Cells => [nameOf(i), seconds(run), ...cells({...result, runs: [run]})])
   return table('Runs', ['Run', 'Seconds', ...headsOf(columns)], [...rows, ['All', '', ...cells(result)]], true)

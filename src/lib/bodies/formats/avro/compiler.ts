@@ -11,7 +11,7 @@ import {
   takeNamespace,
 } from './definitions.ts'
 import {readLogicalType} from './logical.ts'
-import {type AvroType, type Field, type NamedType, PRIMITIVES, type RecordType} from './types.ts'
+import {type AvroType, type AvroField, type NamedType, PRIMITIVES, type RecordType} from './types.ts'
 import {createUnion} from './unions.ts'
 
 /** The place of a schema. */
@@ -114,7 +114,7 @@ export class Compiler {
     }
   }
 
-  private compileField(name: string, field: PlainMap, scope: Scope): Field {
+  private compileField(name: string, field: PlainMap, scope: Scope): AvroField {
     if (field.type === undefined) throw new Error(`the field ${quote(name)} has no type`)
     return {name, type: this.compile(field.type, scope), default: field.default}
   }

@@ -1,15 +1,15 @@
 import {shortList} from '../../../output/human.ts'
 import {Decimal} from '../decimal.ts'
 import {shortenFloat} from '../float.ts'
-import {type EnumType, type FixedType, Mismatch, type PrimitiveType} from './types.ts'
+import {type AvroEnum, type FixedType, Mismatch, type PrimitiveType} from './types.ts'
 
-export type ScalarType = PrimitiveType | FixedType | EnumType
+export type ScalarType = PrimitiveType | FixedType | AvroEnum
 
 /** What is written for a value. That of an enum is its index. */
-export type Scalar = null | boolean | number | bigint | string | Buffer
+export type AvroScalar = null | boolean | number | bigint | string | Buffer
 
 /** Converts a value of JSON for a type without parts, exactly or not at all. */
-export function convertScalar(type: ScalarType, value: unknown): Scalar | Mismatch {
+export function convertScalar(type: ScalarType, value: unknown): AvroScalar | Mismatch {
   const {logical} = type
   if (!logical) return convertUnderlying(type, value)
 
@@ -24,7 +24,7 @@ export function convertScalar(type: ScalarType, value: unknown): Scalar | Mismat
 }
 
 /** Converts the default of a field, which has bytes as characters, and may have more digits than a float. */
-export function convertDefault(type: ScalarType, value: unknown): Scalar | Mismatch {
+export function convertDefault(type: ScalarType, value: unknown): AvroScalar | Mismatch {
   const {kind} = type
   if ((kind === 'float' || kind === 'double') && Decimal.from(value)) return Number(value)
   if (kind === 'string' && typeof value === 'string') return value
@@ -34,7 +34,7 @@ export function convertDefault(type: ScalarType, value: unknown): Scalar | Misma
   return bytes.toString('latin1') === value ? checkSize(type, bytes) : Mismatch.wrong(type)
 }
 
-function convertUnderlying(type: ScalarType, value: unknown): Scalar | Mismatch {
+function convertUnderlying(type: ScalarType, value: unknown): AvroScalar | Mismatch {
   switch (type.kind) {
     case 'null':
       return value === null ? value : Mismatch.wrong(type)
@@ -86,7 +86,7 @@ function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   return fits ? stored : Mismatch.wrong(type, `it would become ${printed}`)
 }
 
-function convertSymbol(type: EnumType, value: unknown): number | Mismatch {
+function convertSymbol(type: AvroEnum, value: unknown): number | Mismatch {
   const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1
   return index >= 0 ? index : Mismatch.wrong(type, `write one of ${shortList(type.symbols).join(', ')}`)
 }

@@ -1,4 +1,4 @@
-import {nanosecondsOf} from '../../../units.ts'
+import {parseNanoTime} from '../../../units.ts'
 import {canFormatTime, toTime} from '../../plain.ts'
 import type {LogicalType} from './types.ts'
 
@@ -13,13 +13,13 @@ const DAY = 86_400_000n * MILLISECOND
 const CYCLE_YEARS = 400
 const CYCLE_DAYS = 146_097n
 
-/** Like nanosecondsOf, and also for the years before 0 and after 9999 as they are printed: `+010000-01-01`. */
+/** Like parseNanoTime, and also for the years before 0 and after 9999 as they are printed: `+010000-01-01`. */
 function parseInstant(text: string): bigint | undefined {
   const [, year, rest] = /^([+-]\d{6})(-.*)$/.exec(text) ?? []
-  if (year === undefined) return nanosecondsOf(text)
+  if (year === undefined) return parseNanoTime(text)
 
   const cycles = Math.floor((Number(year) - 2000) / CYCLE_YEARS)
-  const time = nanosecondsOf(`${Number(year) - cycles * CYCLE_YEARS}${rest}`)
+  const time = parseNanoTime(`${Number(year) - cycles * CYCLE_YEARS}${rest}`)
   return time === undefined ? undefined : time + BigInt(cycles) * CYCLE_DAYS * DAY
 }
 
@@ -27,7 +27,7 @@ function parseInstant(text: string): bigint | undefined {
 const parseLocal = (text: string) => parseInstant(text.includes(':') ? `${text}Z` : text)
 
 function parseTimeOfDay(text: string): bigint | undefined {
-  const time = nanosecondsOf(`1970-01-01T${text}Z`)
+  const time = parseNanoTime(`1970-01-01T${text}Z`)
   return time !== undefined && time < DAY ? time : undefined
 }
 

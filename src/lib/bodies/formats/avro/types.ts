@@ -27,8 +27,8 @@ export type LogicalType = {
 
 export type PrimitiveType = {kind: (typeof PRIMITIVES)[number]; logical?: LogicalType}
 export type FixedType = {kind: 'fixed'; name: string; size: number; logical?: LogicalType}
-export type EnumType = {kind: 'enum'; name: string; symbols: string[]; logical?: undefined}
-export type RecordType = {kind: 'record'; name: string; fields: Field[]; logical?: undefined}
+export type AvroEnum = {kind: 'enum'; name: string; symbols: string[]; logical?: undefined}
+export type RecordType = {kind: 'record'; name: string; fields: AvroField[]; logical?: undefined}
 export type ArrayType = {kind: 'array'; items: AvroType; logical?: undefined}
 export type MapType = {kind: 'map'; values: AvroType; logical?: undefined}
 
@@ -43,9 +43,9 @@ export type UnionType = {
 }
 
 /** `default` is in the JSON format of the specification. */
-export type Field = {name: string; type: AvroType; default?: unknown}
+export type AvroField = {name: string; type: AvroType; default?: unknown}
 
-export type NamedType = FixedType | EnumType | RecordType
+export type NamedType = FixedType | AvroEnum | RecordType
 export type AvroType = PrimitiveType | NamedType | ArrayType | MapType | UnionType
 
 /** The name of a type as a branch of a union. */

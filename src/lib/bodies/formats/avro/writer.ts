@@ -2,8 +2,8 @@ import {shortList} from '../../../output/human.ts'
 import {cut} from '../../../secrets.ts'
 import {MAX_DEPTH, tooDeep} from '../../limits.ts'
 import {isMap} from './definitions.ts'
-import {convertDefault, convertScalar, type Scalar, type ScalarType} from './scalars.ts'
-import {type AvroType, type Field, Mismatch, nameBranch, type RecordType, type UnionType} from './types.ts'
+import {convertDefault, convertScalar, type AvroScalar, type ScalarType} from './scalars.ts'
+import {type AvroType, type AvroField, Mismatch, nameBranch, type RecordType, type UnionType} from './types.ts'
 import {findCandidates, isScalar, unwrap} from './unions.ts'
 
 /** Pieces of a body, which are joined at the end. */
@@ -130,14 +130,14 @@ function explain(union: UnionType, [only, other]: Mismatch[]): Mismatch {
   return Mismatch.wrong(union, hasRecords ? 'it fits none; to see why, write {"TYPE": …}' : undefined)
 }
 
-function writeDefault(field: Field, depth: number): Result {
+function writeDefault(field: AvroField, depth: number): Result {
   if (field.default === undefined) return Mismatch.missing(field.type)
 
   const result = new Writer(true).write(field.type, field.default, depth)
   return result instanceof Mismatch ? new Mismatch('is missing, and its default does not fit its type') : result
 }
 
-function writeScalar({kind}: ScalarType, value: Scalar | Mismatch): Result {
+function writeScalar({kind}: ScalarType, value: AvroScalar | Mismatch): Result {
   if (value instanceof Mismatch) return value
   if (value === null) return NOTHING
   if (typeof value === 'boolean') return Buffer.from([Number(value)])

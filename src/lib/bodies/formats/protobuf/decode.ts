@@ -1,12 +1,12 @@
 import {toInteger} from '../../../integers.ts'
 import {quote} from '../../../secrets.ts'
 import {type JsonObject, setKey} from './json-object.ts'
-import {type Field, type FieldType, type FindType, getField, type MessageType, NULL_VALUE} from './model.ts'
+import {type ProtoField, type FieldType, type FindType, getField, type MessageType, NULL_VALUE} from './model.ts'
 import {Notes} from './notes.ts'
 import {shortenFloat, shortenFloats} from './numbers.ts'
 import {createDefault, MessageReader, type Values} from './read.ts'
 import {checkDepth, ValueCounter} from './reader.ts'
-import {printDuration, printFieldMask, printTimestamp, type Time} from './text-forms.ts'
+import {printDuration, printFieldMask, printTimestamp, type ProtoTime} from './text-forms.ts'
 
 /**
  * `json` is the JSON format of Protobuf, and `defaults` adds the fields that have their default value. `inspect` also
@@ -78,7 +78,7 @@ export class BodyDecoder {
   }
 
   /** In the order of the schema. The time does not depend on the number of optional fields that are absent. */
-  private listShownFields(type: MessageType, values: Values): Field[] {
+  private listShownFields(type: MessageType, values: Values): ProtoField[] {
     const hasDefaults = this.mode !== 'json'
     const fields = hasDefaults ? [...type.withoutPresence] : []
     let isSorted = true
@@ -94,7 +94,7 @@ export class BodyDecoder {
     return isSorted ? fields : fields.sort((a, b) => a.index - b.index)
   }
 
-  private convertField(field: Field, values: Values, depth: number): unknown {
+  private convertField(field: ProtoField, values: Values, depth: number): unknown {
     const {type} = field
     const value = values[field.name]
     if (value === undefined) this.counter.add()
@@ -171,7 +171,7 @@ export class BodyDecoder {
   }
 }
 
-const toTime = ({seconds = 0, nanos = 0}: Values): Time => ({seconds: Number(seconds), nanos: Number(nanos)})
+const toTime = ({seconds = 0, nanos = 0}: Values): ProtoTime => ({seconds: Number(seconds), nanos: Number(nanos)})
 
 /** For fields without presence, which are never messages. JSON prints -0 as 0, so it counts as the default. */
 function isDefault(value: unknown): boolean {

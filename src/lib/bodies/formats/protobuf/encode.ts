@@ -2,7 +2,7 @@ import protobuf from 'protobufjs'
 import {quote} from '../../../secrets.ts'
 import type {JsonObject} from './json-object.ts'
 import {
-  type Field,
+  type ProtoField,
   type FieldType,
   type FindType,
   getField,
@@ -20,7 +20,7 @@ import {
   parseEnum,
   parseKey,
   parseScalar,
-  type Scalar,
+  type ProtoScalar,
   suggestName,
   writeScalar,
 } from './scalars.ts'
@@ -30,7 +30,7 @@ import {parseDuration, parseFieldMask, parseTimestamp} from './text-forms.ts'
 type Place = {path: string; depth: number}
 
 /** A field of a message, with its key and value in JSON. */
-type Member = {field: Field; key: string; value: unknown}
+type Member = {field: ProtoField; key: string; value: unknown}
 
 const TEXT_FORMS = {
   timestamp: {parse: parseTimestamp, expected: 'a time such as "2026-01-31T12:00:00.5Z"'},
@@ -95,19 +95,19 @@ class MessageWriter {
     }
   }
 
-  private writeField(field: Field, value: unknown, place: Place): void {
+  private writeField(field: ProtoField, value: unknown, place: Place): void {
     if (field.keyType) this.writeMap(field, field.keyType.kind, expectObject(value, place.path), place)
     else if (field.isRepeated) this.writeList(field, value, place)
     else if (field.hasPresence) this.writeTagged(field.number, field.wireType, field.type, value, place)
     else this.writeUnlessDefault(field, value, place)
   }
 
-  private writeUnlessDefault({number, wireType, type}: Field, value: unknown, place: Place): void {
+  private writeUnlessDefault({number, wireType, type}: ProtoField, value: unknown, place: Place): void {
     const isDefault = type.kind !== 'message' && isDefaultScalar(parseValue(type, value, place.path))
     if (!isDefault) this.writeTagged(number, wireType, type, value, place)
   }
 
-  private writeList(field: Field, list: unknown, {path, depth}: Place): void {
+  private writeList(field: ProtoField, list: unknown, {path, depth}: Place): void {
     if (!Array.isArray(list)) throw createValueError(path, list, 'is not a list')
     if (list.length === 0) return
 
@@ -120,8 +120,8 @@ class MessageWriter {
     if (field.isPacked) this.writer.ldelim()
   }
 
-  private writeMap(field: Field, keyKind: ScalarName, map: JsonObject, {path, depth}: Place): void {
-    const keys = new Set<Scalar>()
+  private writeMap(field: ProtoField, keyKind: ScalarName, map: JsonObject, {path, depth}: Place): void {
+    const keys = new Set<ProtoScalar>()
     for (const [text, value] of Object.entries(map)) {
       const key = parseKey(keyKind, text, path)
       if (keys.has(key)) throw createError(path, `the key ${key} is given twice`)
@@ -182,7 +182,7 @@ class MessageWriter {
 
 /** The fields that are set, by number. */
 function listMembers(type: MessageType, object: JsonObject, path: string): Member[] {
-  const members = new Map<Field, Member>()
+  const members = new Map<ProtoField, Member>()
   for (const [key, value] of Object.entries(object)) {
     const field = type.byJsonName.get(key)
     if (!field) {
@@ -206,7 +206,7 @@ function listMembers(type: MessageType, object: JsonObject, path: string): Membe
 }
 
 /** For all other fields, null means that they are not set. */
-function canBeNull({type, isRepeated, keyType}: Field): boolean {
+function canBeNull({type, isRepeated, keyType}: ProtoField): boolean {
   if (isRepeated || keyType) return false
   return type.kind === 'enum' ? type.name === NULL_VALUE : type.kind === 'message' && type.form === 'value'
 }
@@ -220,7 +220,7 @@ function chooseValueField(value: unknown): number {
   return Array.isArray(value) ? 6 : 5
 }
 
-function parseValue(type: Exclude<FieldType, MessageType>, value: unknown, path: string): Scalar {
+function parseValue(type: Exclude<FieldType, MessageType>, value: unknown, path: string): ProtoScalar {
   return type.kind === 'enum' ? parseEnum(type, value, path) : parseScalar(type.kind, value, path)
 }
 

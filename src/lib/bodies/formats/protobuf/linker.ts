@@ -2,8 +2,8 @@ import protobuf from 'protobufjs'
 import {CliError} from '../../../errors.ts'
 import {type Declaration, type EnumJson, type Features, type FieldJson, isMessage, shorten} from './declarations.ts'
 import {
-  type EnumType,
-  type Field,
+  type ProtoEnum,
+  type ProtoField,
   type FieldType,
   getWireType,
   isPackable,
@@ -23,7 +23,7 @@ type MessageDeclaration = Declaration<protobuf.IType>
 export class Linker {
   private readonly names: Names
   private readonly messages = new Map<Declaration, MessageType>()
-  private readonly enums = new Map<Declaration, EnumType>()
+  private readonly enums = new Map<Declaration, ProtoEnum>()
   private readonly failures = new Map<Declaration, CliError>()
 
   constructor(names: Names) {
@@ -63,8 +63,8 @@ export class Linker {
     return message
   }
 
-  private linkFields(message: MessageDeclaration): Field[] {
-    const fields = new Map<string, Field>()
+  private linkFields(message: MessageDeclaration): ProtoField[] {
+    const fields = new Map<string, ProtoField>()
     for (const [key, json] of Object.entries<FieldJson>(message.json.fields)) {
       const name = `${message.name}.${json.protoName ?? key}`
       const features = {...message.features, ...json.options?.features}
@@ -82,10 +82,10 @@ export class Linker {
   }
 
   /** An extension that cannot be used is left out, and so is reported like any unknown field. */
-  private linkExtensions(message: MessageDeclaration): Field[] {
+  private linkExtensions(message: MessageDeclaration): ProtoField[] {
     if (message.json.options?.message_set_wire_format) return []
 
-    const extensions = new Map<string, Field>()
+    const extensions = new Map<string, ProtoField>()
     for (const declaration of this.names.findExtensions(message)) {
       const field = this.attempt(() => this.linkField(declaration))
       if (field instanceof CliError) continue
@@ -98,7 +98,7 @@ export class Linker {
     return fields.filter((field) => !fields.some((other) => other !== field && other.number === field.number))
   }
 
-  private linkField(declaration: Declaration<FieldJson>): Field {
+  private linkField(declaration: Declaration<FieldJson>): ProtoField {
     const {json, features} = declaration
     const name = shorten(declaration.name)
     const type = this.linkType(declaration)
@@ -151,7 +151,7 @@ const createMessage = (name: string): MessageType => ({
   byJsonName: new Map(),
 })
 
-function addFields(message: MessageType, fields: Field[]): void {
+function addFields(message: MessageType, fields: ProtoField[]): void {
   // proto2 allows order_id next to orderId. Neither may replace the other.
   const colliding = fields.filter((field) =>
     fields.some((other) => other !== field && other.jsonName === field.jsonName),
@@ -174,12 +174,12 @@ function addFields(message: MessageType, fields: Field[]): void {
 }
 
 /** The name that protobufjs gives a field. Version 0.1.0 accepted it, so scripts may use it. */
-function toLibraryName({name, type, wireType}: Field): string {
+function toLibraryName({name, type, wireType}: ProtoField): string {
   const isGroup = wireType === WireType.StartGroup && 'name' in type && shorten(type.name).toLowerCase() === name
   return isGroup ? protobuf.util.lcFirst(shorten(type.name)) : protobuf.util.camelCase(name)
 }
 
-function createEnum({name, json, features}: Declaration<EnumJson>): EnumType {
+function createEnum({name, json, features}: Declaration<EnumJson>): ProtoEnum {
   const names = new Map<number, string>()
   const numbers = new Map(Object.entries(json.values))
   for (const [value, number] of Object.entries(json.values)) {

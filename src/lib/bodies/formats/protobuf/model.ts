@@ -23,7 +23,7 @@ export type ScalarName = keyof typeof SCALARS
 
 export const isScalar = (name: string): name is ScalarName => Object.hasOwn(SCALARS, name)
 
-export type EnumType = {
+export type ProtoEnum = {
   kind: 'enum'
   name: string
   /** The printed name of each number. Of several aliases, it is the first. */
@@ -40,19 +40,19 @@ export type MessageType = {
   /** Set for the well-known types that have their own form in JSON. */
   form?: JsonForm
   /** In the order of the schema, followed by the extensions. */
-  fields: Field[]
-  required: Field[]
-  withoutPresence: Field[]
-  byNumber: Map<number, Field>
+  fields: ProtoField[]
+  required: ProtoField[]
+  withoutPresence: ProtoField[]
+  byNumber: Map<number, ProtoField>
   /** By their name in the schema. */
-  byName: Map<string, Field>
+  byName: Map<string, ProtoField>
   /** By all names that JSON may use. */
-  byJsonName: Map<string, Field>
+  byJsonName: Map<string, ProtoField>
 }
 
-export type FieldType = {kind: ScalarName} | EnumType | MessageType
+export type FieldType = {kind: ScalarName} | ProtoEnum | MessageType
 
-export type Field = {
+export type ProtoField = {
   /** `order_id`, or `[shop.note]` for an extension. */
   name: string
   jsonName: string
@@ -73,7 +73,7 @@ export type Field = {
   /** Whether text that is not UTF-8 makes the message invalid, as in proto3. */
   requiresUtf8: boolean
   /** All members of its oneof. */
-  oneof: Field[] | undefined
+  oneof: ProtoField[] | undefined
 }
 
 /** Finds the type of the message in an Any by its URL. */
@@ -105,7 +105,7 @@ export const JSON_FORMS = new Map<string, JsonForm>([
 export const NULL_VALUE = 'google.protobuf.NullValue'
 
 /** A field of a well-known type. */
-export function getField(type: MessageType, number: number): Field {
+export function getField(type: MessageType, number: number): ProtoField {
   const field = type.byNumber.get(number)
   if (!field) throw new Error(`${type.name} has no field ${number}`)
   return field

@@ -1,5 +1,5 @@
 import {isUtf8} from 'node:buffer'
-import {type Field, type FieldType, getWireType, isPackable, type MessageType, type ScalarName} from './model.ts'
+import {type ProtoField, type FieldType, getWireType, isPackable, type MessageType, type ScalarName} from './model.ts'
 import type {Notes} from './notes.ts'
 import {checkDepth, joinHalves, Reader, type ValueCounter, WireType} from './reader.ts'
 
@@ -66,7 +66,7 @@ export class MessageReader {
   }
 
   /** Returns false, and reads nothing, if the field cannot have this wire type. */
-  private readField(field: Field, wireType: number, values: Values, depth: number): boolean {
+  private readField(field: ProtoField, wireType: number, values: Values, depth: number): boolean {
     if (wireType !== field.wireType) {
       const isPacked = wireType === WireType.Length && field.isRepeated && isPackable(field.type)
       if (isPacked) this.readPacked(field, values)
@@ -79,12 +79,12 @@ export class MessageReader {
     return true
   }
 
-  private readSingle(field: Field, values: Values, depth: number): void {
+  private readSingle(field: ProtoField, values: Values, depth: number): void {
     const value = this.readValue(field, depth, values[field.name])
     if (this.isValid(field, value)) values[field.name] = value
   }
 
-  private readItem(field: Field, values: Values, depth: number): void {
+  private readItem(field: ProtoField, values: Values, depth: number): void {
     const value = this.readValue(field, depth)
     if (!this.isValid(field, value)) return
 
@@ -94,7 +94,7 @@ export class MessageReader {
   }
 
   /** Lists of numbers are read in both forms, whichever the schema declares. */
-  private readPacked(field: Field, values: Values): void {
+  private readPacked(field: ProtoField, values: Values): void {
     const {reader} = this
     values[field.name] ??= []
     const list = values[field.name] as unknown[]
@@ -121,7 +121,7 @@ export class MessageReader {
     for (let i = 0; i < count; i++) list.push(size === 4 ? view.getFloat32(i * 4, true) : view.getFloat64(i * 8, true))
   }
 
-  private readEntry(field: Field, keyType: {kind: ScalarName}, values: Values, depth: number): void {
+  private readEntry(field: ProtoField, keyType: {kind: ScalarName}, values: Values, depth: number): void {
     const {reader} = this
     let key = createDefault(keyType)
     let value: unknown
@@ -155,14 +155,14 @@ export class MessageReader {
   }
 
   /** A closed enum treats a number without a name like an unknown field. */
-  private isValid({type}: Field, value: unknown): boolean {
+  private isValid({type}: ProtoField, value: unknown): boolean {
     if (type.kind !== 'enum' || !type.isClosed || type.names.has(value as number)) return true
     this.notes.add(`is shown without the value ${value}, which ${type.name} does not have`)
     return false
   }
 
   /** @param earlier the value so far; a message that occurs twice is merged */
-  private readValue(field: Field, depth: number, earlier?: unknown): unknown {
+  private readValue(field: ProtoField, depth: number, earlier?: unknown): unknown {
     const {type} = field
     if (type.kind === 'enum') return this.readScalar('int32', field)
     if (type.kind !== 'message') return this.readScalar(type.kind, field)
@@ -175,7 +175,7 @@ export class MessageReader {
     return message
   }
 
-  private readScalar(kind: ScalarName, field: Field): unknown {
+  private readScalar(kind: ScalarName, field: ProtoField): unknown {
     const {reader} = this
     const {bytes} = reader
     switch (kind) {
@@ -218,7 +218,7 @@ export class MessageReader {
   }
 
   /** All implementations drop the upper bits, which a sender with a 64-bit field in its schema can have set. */
-  private read32Bits(field: Field, isSigned: boolean): number {
+  private read32Bits(field: ProtoField, isSigned: boolean): number {
     const low = this.reader.readVarint()
     const {high} = this.reader
     const fits = high === 0 || (isSigned && high === -1 && low < 0)
@@ -226,7 +226,7 @@ export class MessageReader {
     return low
   }
 
-  private readString(field: Field): string {
+  private readString(field: ProtoField): string {
     const {reader} = this
     const start = reader.advance(reader.readLength())
     const ascii = readShortAscii(reader.bytes, start, reader.position)
@@ -243,7 +243,7 @@ export class MessageReader {
 }
 
 /** Of the members of a oneof, the last one counts. */
-function clearOtherMembers({name, oneof = []}: Field, values: Values): void {
+function clearOtherMembers({name, oneof = []}: ProtoField, values: Values): void {
   if (values[name] === undefined) return
   for (const member of oneof) {
     if (member.name !== name && values[member.name] !== undefined) values[member.name] = undefined

@@ -3,11 +3,11 @@ import {nearest} from '../../../flag-words.ts'
 import {toJson} from '../../../json.ts'
 import {cut, quote} from '../../../secrets.ts'
 import {listFirst} from './list.ts'
-import {type EnumType, NULL_VALUE, type ScalarName} from './model.ts'
+import {type ProtoEnum, NULL_VALUE, type ScalarName} from './model.ts'
 import {parseFloatingPoint, parseWholeNumber} from './numbers.ts'
 
 /** A value that the library can write. 64-bit integers are bigints, enums numbers. */
-export type Scalar = string | number | bigint | boolean | Buffer
+export type ProtoScalar = string | number | bigint | boolean | Buffer
 
 /** Maximum length of a value in an error. */
 const MAX_SHOWN = 60
@@ -28,7 +28,7 @@ export function suggestName(name: string, known: string[]): string {
 }
 
 /** Converts a value of JSON. @throws Error if the type does not have exactly this value */
-export function parseScalar(kind: ScalarName, value: unknown, path: string): Scalar {
+export function parseScalar(kind: ScalarName, value: unknown, path: string): ProtoScalar {
   switch (kind) {
     case 'string':
       if (typeof value !== 'string') throw createValueError(path, value, 'is not text')
@@ -72,7 +72,7 @@ export function parseBytes(value: unknown, path: string): Buffer {
   throw createValueError(path, value, 'is not base64')
 }
 
-export function parseEnum(type: EnumType, value: unknown, path: string): number {
+export function parseEnum(type: ProtoEnum, value: unknown, path: string): number {
   if (value === null && type.name === NULL_VALUE) return 0
 
   const number = typeof value === 'string' ? type.numbers.get(value) : undefined
@@ -85,18 +85,18 @@ export function parseEnum(type: EnumType, value: unknown, path: string): number 
 }
 
 /** Keys are text in JSON, whatever their type. */
-export function parseKey(kind: ScalarName, key: string, path: string): Scalar {
+export function parseKey(kind: ScalarName, key: string, path: string): ProtoScalar {
   const isBoolean = kind === 'bool' && (key === 'true' || key === 'false')
   return parseScalar(kind, isBoolean ? key === 'true' : key, path)
 }
 
 /** -0 is no default. */
-export function isDefaultScalar(value: Scalar): boolean {
+export function isDefaultScalar(value: ProtoScalar): boolean {
   if (typeof value === 'object') return value.length === 0
   return value === '' || value === false || value === 0n || Object.is(value, 0)
 }
 
-export function writeScalar(writer: protobuf.Writer, kind: ScalarName | 'enum', value: Scalar): void {
+export function writeScalar(writer: protobuf.Writer, kind: ScalarName | 'enum', value: ProtoScalar): void {
   // The library takes 64-bit integers as text. Each of its methods is for one of these types.
   const argument = typeof value === 'bigint' ? String(value) : value
   writer[kind === 'enum' ? 'int32' : kind](argument as never)

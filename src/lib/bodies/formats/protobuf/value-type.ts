@@ -1,5 +1,5 @@
 import type {ValueType} from '../../../expression/types.ts'
-import {type Field, type FieldType, getField, type MessageType, NULL_VALUE} from './model.ts'
+import {type ProtoField, type FieldType, getField, type MessageType, NULL_VALUE} from './model.ts'
 import {NOT_FINITE} from './numbers.ts'
 
 const FLOATING_POINT: ValueType = {kind: 'union', options: [{kind: 'number'}, {kind: 'enum', names: NOT_FINITE}]}
@@ -53,7 +53,7 @@ function describeFields({fields}: MessageType): Map<string, ValueType> {
   return types
 }
 
-function describeField(field: Field): ValueType {
+function describeField(field: ProtoField): ValueType {
   const type = describeType(field.type)
   if (field.keyType) return {kind: 'map', value: type}
   if (field.isRepeated) return {kind: 'list', item: type}
