@@ -12,12 +12,12 @@ const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
 const WINDOWS = {
   include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems}.test.ts'],
   exclude: [
-    'test/lib/{files,make-folder,whole-file}.test.ts',
+    'test/lib/os/{files,make-folder,whole-file}.test.ts',
     'test/lib/bench/report/files.test.ts',
     'test/lib/connection/context/store.test.ts',
     'test/lib/local-server/{find,start}.test.ts',
     'test/lib/message/program.test.ts',
-    'test/lib/output/{gate,stream}.test.ts',
+    'test/lib/output/{sanitize,stream}.test.ts',
     'test/lib/wire/liveness.test.ts',
   ],
 }
@@ -46,7 +46,7 @@ const sessions = {
   name: 'sessions',
   transform: (_text: string, file: string) =>
     file.endsWith('.md')
-      ? `import {play} from '/test/support/play.ts'; await play(${JSON.stringify(file)})`
+      ? `import {play} from '/test/support/pages/play.ts'; await play(${JSON.stringify(file)})`
       : undefined,
 }
 

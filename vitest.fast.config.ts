@@ -9,7 +9,9 @@ const SUPPORT = join('test', 'support')
 function needsServer(file: string): boolean {
   const text = readFileSync(file, 'utf8')
   const imported = [...text.matchAll(/from '(\.[^']+)'/g)].map(([, path]) => join(dirname(file), path!))
-  return imported.some((path) => path === join(SUPPORT, 'server.ts') || (path.startsWith(SUPPORT) && needsServer(path)))
+  return imported.some(
+    (path) => path === join(SUPPORT, 'servers', 'server.ts') || (path.startsWith(SUPPORT) && needsServer(path)),
+  )
 }
 
 const units = readdirSync('test/lib', {recursive: true, encoding: 'utf8'})

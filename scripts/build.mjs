@@ -43,8 +43,8 @@ const SEPARATE = [
   'lib/bench/thread',
   'lib/bench/old-form',
   'lib/plugins/plugins',
-  'guide',
-  'help-json',
+  'help/guide',
+  'help/help-json',
   'completion/complete',
   'completion/names',
   'lib/shell/isolation',
@@ -55,7 +55,7 @@ const ID_PLACEHOLDER = '0'.repeat(16)
 
 /** Writes everything except main.cjs to the staging folder. */
 async function stage() {
-  const help = await bundleAlone('help')
+  const help = await bundleAlone('help/help')
   const split = await build({
     ...bundling,
     entryPoints: [join(root, 'src/commands/**/*.ts'), ...SEPARATE],

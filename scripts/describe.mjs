@@ -17,7 +17,7 @@ export async function describeCommands(root, commands) {
   const select = (flags, wanted) => Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
   const globalFlags = select(manifest[0].flags, isGlobal)
 
-  const {guides} = await importSource(root, 'src/guides.ts')
+  const {guides} = await importSource(root, 'src/help/guides.ts')
   const index = {
     globalFlags: Object.fromEntries(
       Object.entries(globalFlags).map(([name, {type, char, allowNo, aliases}]) => [
@@ -25,7 +25,7 @@ export async function describeCommands(root, commands) {
         {type, char, allowNo, aliases},
       ]),
     ),
-    root: (await importSource(root, 'src/tree.ts')).commandTree(manifest),
+    root: (await importSource(root, 'src/help/tree.ts')).commandTree(manifest),
     guides: Object.keys(guides),
   }
   const shapes = JSON.parse(await readFile(join(root, 'src/shapes.json'), 'utf8'))

@@ -2,7 +2,7 @@ import {join} from 'node:path'
 import {createGenerator} from 'ts-json-schema-generator'
 import {aboutField as aboutConsumer} from '../src/lib/consumer/config/flags.ts'
 import {CONSUMER_FIELDS} from '../src/lib/jetstream/config/consumer-fields.ts'
-import type {Fields, FieldKind} from '../src/lib/jetstream/config/fields.ts'
+import type {FieldKind, Fields} from '../src/lib/jetstream/config/fields.ts'
 import {SOURCE_FIELDS, STREAM_FIELDS} from '../src/lib/jetstream/config/stream-fields.ts'
 import type {About} from '../src/lib/jetstream/config/yaml.ts'
 import {aboutField as aboutStream} from '../src/lib/stream/config/flags.ts'
@@ -25,12 +25,12 @@ const FACTS: {[type: string]: [Fields, About]} = {
 }
 
 /**
- * Creates JSON Schemas (draft 2020-12) from the types in src/messages/ and src/lib/events/. Messages are named by their
+ * Creates JSON Schemas (draft 2020-12) from the types in src/api-types/ and src/lib/events/. Messages are named by their
  * type, shared definitions by their TypeScript name.
  */
 export function makeSchemas(): Schemas {
   const generator = createGenerator({
-    path: join(root, 'src/{messages/*,lib/events/*types}.ts'),
+    path: join(root, 'src/{api-types/*,lib/events/*types}.ts'),
     tsconfig: join(root, 'tsconfig.json'),
     skipTypeCheck: true,
     additionalProperties: true,

@@ -1,6 +1,6 @@
-import {UsageError} from './lib/errors.ts'
-import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag, words} from './lib/flag-words.ts'
-import {quote} from './lib/secrets.ts'
+import {UsageError} from './lib/base/errors.ts'
+import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag, words} from './lib/base/flag-words.ts'
+import {quote} from './lib/base/secrets.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {

@@ -6,9 +6,9 @@ const commands = import.meta.glob('./commands/**/*.ts')
 
 const parts: {[name: string]: () => unknown} = {
   complete: () => import('./completion/complete.ts'),
-  guide: () => import('./guide.ts'),
-  help: () => import('./help.ts'),
-  'help-json': () => import('./help-json.ts'),
+  guide: () => import('./help/guide.ts'),
+  help: () => import('./help/help.ts'),
+  'help-json': () => import('./help/help-json.ts'),
   names: () => import('./completion/names.ts'),
   'old-form': () => import('./lib/bench/old-form.ts'),
   plugins: () => import('./lib/plugins/plugins.ts'),

@@ -1,16 +1,16 @@
 import {load, readBuildFile} from '#loader'
 import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
+import {describeError, ExitCode} from './lib/base/errors.ts'
 import type {RunningProgram, Session} from './lib/command.ts'
-import {describeError, ExitCode} from './lib/errors.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
 import {leaveTerminal} from './lib/output/terminal.ts'
 import {mayHidePlugin} from './lib/plugins/first-names.ts'
 
 type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<number>}
 type OldForm = typeof import('./lib/bench/old-form.ts')
-type Help = typeof import('./help.ts')
-type Guide = typeof import('./guide.ts')
-type HelpJson = typeof import('./help-json.ts')
+type Help = typeof import('./help/help.ts')
+type Guide = typeof import('./help/guide.ts')
+type HelpJson = typeof import('./help/help-json.ts')
 type Completion = typeof import('./completion/complete.ts')
 type Names = typeof import('./completion/names.ts')
 type Plugins = typeof import('./lib/plugins/plugins.ts')

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {type Index, interpret} from '../src/argv.ts'
-import {commandTree} from '../src/tree.ts'
+import {commandTree} from '../src/help/tree.ts'
 
 const index: Index = {
   globalFlags: {

@@ -14,11 +14,11 @@ import {basename, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 import {describe, expect, test} from 'vitest'
 import {pack} from '../scripts/npm.mjs'
-import {ROOT} from './support/build.ts'
-import {nats} from './support/cli.ts'
-import {connectTo} from './support/client.ts'
-import {copyProject} from './support/project.ts'
-import {startServer} from './support/server.ts'
+import {copyProject} from './support/fixtures/project.ts'
+import {ROOT} from './support/program/build.ts'
+import {nats} from './support/run/cli.ts'
+import {connectTo} from './support/servers/client.ts'
+import {startServer} from './support/servers/server.ts'
 
 const execute = promisify(execFile)
 
@@ -39,7 +39,7 @@ function project() {
     build: () => execute(process.execPath, [join(root, 'scripts', 'build.mjs')]),
     /** Changes a module that all commands use. */
     change() {
-      const file = join(root, 'src/lib/units.ts')
+      const file = join(root, 'src/lib/base/units.ts')
       writeFileSync(file, `${readFileSync(file, 'utf8')}\nif (process.env.NEVER) console.log(${++changes})\n`)
     },
     builds: () => readdirSync(dist).filter((name) => /^[0-9a-f]{16}$/.test(name)),
@@ -103,7 +103,7 @@ describe('a build', {timeout: 900_000}, () => {
 
   test('that fails keeps the previous one', async () => {
     const {build, builds, root, bin} = project()
-    writeFileSync(join(root, 'src/lib/units.ts'), 'this is no TypeScript')
+    writeFileSync(join(root, 'src/lib/base/units.ts'), 'this is no TypeScript')
     await expect(build()).rejects.toThrow('units.ts')
     expect(builds()).toHaveLength(1)
     expect(readdirSync(root).filter((name) => name.startsWith('.dist'))).toEqual([])

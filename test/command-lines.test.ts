@@ -2,8 +2,8 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {describeBuild} from '../scripts/program.mjs'
-import {BUILD, ROOT} from './support/build.ts'
-import {findFault, findInvocations} from './support/command-lines.ts'
+import {findFault, findInvocations} from './support/pages/command-lines.ts'
+import {BUILD, ROOT} from './support/program/build.ts'
 
 const read = (name: string) => readFileSync(join(ROOT, name), 'utf8')
 

@@ -1,13 +1,21 @@
 import {describe, expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
-import {renderHelp} from '../src/help.ts'
-import {hasSecret, isSecretName} from '../src/lib/secrets.ts'
-import {type Command, commands, listExamples, globalFlags, index, readBuildFile, typed} from './support/build.ts'
-import {type CommandClass, commandClasses, commandWith, parseWith, requiredArgs} from './support/classes.ts'
-import {nats} from './support/cli.ts'
-import {flagReads} from './support/flag-reads.ts'
-import {NOWHERE} from './support/nowhere.ts'
-import {splitWords} from './support/shell-words.ts'
+import {renderHelp} from '../src/help/help.ts'
+import {hasSecret, isSecretName} from '../src/lib/base/secrets.ts'
+import {
+  type Command,
+  commands,
+  globalFlags,
+  index,
+  listExamples,
+  readBuildFile,
+  typed,
+} from './support/program/build.ts'
+import {type CommandClass, commandClasses, commandWith, parseWith, requiredArgs} from './support/program/classes.ts'
+import {flagReads} from './support/program/flag-reads.ts'
+import {nats} from './support/run/cli.ts'
+import {splitWords} from './support/run/shell-words.ts'
+import {NOWHERE} from './support/servers/nowhere.ts'
 
 test('help lists defaults that are not parser defaults', () => {
   const flags = (id: string) => commands.find((command) => command.id === id)!.flags

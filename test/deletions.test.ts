@@ -1,7 +1,7 @@
 import {beforeAll, expect, test} from 'vitest'
-import {commands, typed} from './support/build.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {startSystem} from './support/system.ts'
+import {commands, typed} from './support/program/build.ts'
+import {startSystem} from './support/servers/system.ts'
 
 // Every command that deletes something reports exactly what it deleted, because a script may have passed an empty
 // variable. With --dry-run, it reports the same numbers without asking or changing anything.

@@ -1,11 +1,11 @@
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from './support/build.ts'
-import {nats} from './support/cli.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {Viewer} from './support/screen.ts'
-import {installedServer} from './support/servers.ts'
+import {ROOT} from './support/program/build.ts'
+import {nats} from './support/run/cli.ts'
+import {Viewer} from './support/run/screen.ts'
+import {installedServer} from './support/servers/versions.ts'
 
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
 

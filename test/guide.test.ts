@@ -1,9 +1,9 @@
 import {expect, test} from 'vitest'
-import {renderGuide} from '../src/guide.ts'
-import {guides} from '../src/guides.ts'
-import {pass, type Text} from '../src/lib/output/gate.ts'
-import {index} from './support/build.ts'
-import {nats} from './support/cli.ts'
+import {renderGuide} from '../src/help/guide.ts'
+import {guides} from '../src/help/guides.ts'
+import {pass, type Text} from '../src/lib/output/sanitize.ts'
+import {index} from './support/program/build.ts'
+import {nats} from './support/run/cli.ts'
 
 const plain = (text: Text) => [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
 

@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {expect, test, vi} from 'vitest'
 import {BUN, fetchBun} from '../scripts/bun.mjs'
 import {describePath, findDefaultFolder, placeExecutable} from '../scripts/install-folder.mjs'
-import {ROOT} from './support/build.ts'
 import {temporaryFolder} from './support/lifetime.ts'
+import {ROOT} from './support/program/build.ts'
 
 // `npm run install:executable` without the compilation, which takes a minute. CI runs the whole command.
 

@@ -16,10 +16,10 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
 import {KEPT} from '../src/lib/connection/context/store.ts'
-import {ROOT} from './support/build.ts'
-import {nats, startProgram} from './support/cli.ts'
 import {atEnd, temporaryFolder} from './support/lifetime.ts'
-import {installedServer} from './support/servers.ts'
+import {ROOT} from './support/program/build.ts'
+import {nats, startProgram} from './support/run/cli.ts'
+import {installedServer} from './support/servers/versions.ts'
 
 const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${join(ROOT, 'bin', 'nats.js')}' "$@"\n`
 const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`

@@ -2,18 +2,18 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {describe, expect, test} from 'vitest'
 
-/**
- * The shared folders of src/lib. Each imports only from those before it. `ground` stands for the files directly in
- * src/lib.
- */
+/** The shared folders of src/lib. Each imports only from those before it. */
 const FOUNDATION = [
-  'ground',
+  'base',
+  'os',
+  'formats',
+  'flags',
   'output',
   'wire',
   'connection',
   'message',
   'expression',
-  'bodies',
+  'codecs',
   'jetstream',
   'system',
   'command',
@@ -26,14 +26,14 @@ const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],
   events: ['subscribe'],
-  'local-server': ['manifest'],
-  manifest: ['consumer', 'kv', 'object'],
+  'local-server': ['apply'],
+  apply: ['consumer', 'kv', 'object'],
   shell: ['plugins'],
 }
 
 const TOPIC = FOUNDATION.length
-const MESSAGES = TOPIC + 1
-const COMMANDS = MESSAGES + 1
+const API_TYPES = TOPIC + 1
+const COMMANDS = API_TYPES + 1
 const SHELL = COMMANDS + 1
 
 const SRC = join(import.meta.dirname, '..', 'src')
@@ -43,9 +43,9 @@ const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file
 function folderOf(file: string): {folder: string; layer: number} {
   const [top, second = '', ...deeper] = file.split('/')
   if (top === 'commands') return {folder: file, layer: COMMANDS}
-  if (top === 'messages') return {folder: top, layer: MESSAGES}
+  if (top === 'api-types') return {folder: top, layer: API_TYPES}
   if (top !== 'lib') return {folder: 'shell', layer: SHELL}
-  const folder = deeper.length > 0 ? second : second === 'command.ts' ? 'command' : 'ground'
+  const folder = deeper.length > 0 ? second : second.replace('.ts', '')
   const layer = FOUNDATION.indexOf(folder)
   return {folder, layer: layer < 0 ? TOPIC : layer}
 }
@@ -72,6 +72,10 @@ function cyclesOf(graph: Map<string, string[]>): string[] {
 }
 
 describe('layers', () => {
+  test('command.ts is the only file directly in src/lib', () => {
+    expect(files.filter((file) => dirname(file) === 'lib')).toEqual(['lib/command.ts'])
+  })
+
   test('only wire/ reaches past the public interface of nats.js', () => {
     const deepImport = /'@nats-io\/[\w-]+\/[^']+'/
     expect(
@@ -82,12 +86,14 @@ describe('layers', () => {
   test('only platform.ts depends on the operating system, the home folder and how files are renamed', () => {
     const platformCode = /\bprocess\.platform\b|\bhomedir\(|\benv\.HOME\b|\brename(Sync)?\(/
     expect(files.filter((file) => platformCode.test(readFileSync(join(SRC, file), 'utf8')))).toEqual([
-      'lib/platform.ts',
+      'lib/os/platform.ts',
     ])
   })
 
   test('folders import only from earlier layers, and topics only from the topics they may use', () => {
     const isAllowed = (file: string, imported: string) => {
+      // This command prints and installs the scripts of completion.
+      if (file === 'commands/completion.ts' && imported.startsWith('completion/')) return true
       const [from, to] = [folderOf(file), folderOf(imported)]
       return from.folder === to.folder || to.layer < from.layer || TOPIC_IMPORTS[from.folder]?.includes(to.folder)
     }
@@ -119,11 +125,11 @@ describe('requests that can remove something', () => {
 
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
+      'lib/apply/follow.ts',
+      'lib/apply/perform/rehearse.ts',
       'lib/bench/workload/buckets.ts',
       'lib/command.ts',
       'lib/jetstream/read/ordered.ts',
-      'lib/manifest/follow.ts',
-      'lib/manifest/rehearse.ts',
       'lib/stream/backup/undo.ts',
       'lib/subscribe/stream/durable.ts',
     ])

@@ -2,10 +2,10 @@ import type {Msg} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import {findType} from '../src/lib/schema/types.ts'
 import {listFaults} from '../src/lib/schema/validate.ts'
-import {type Client, connectTo, type Inbox, until} from './support/client.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {startServer} from './support/server.ts'
-import {startSystem} from './support/system.ts'
+import {type Client, connectTo, type Inbox, until} from './support/servers/client.ts'
+import {startServer} from './support/servers/server.ts'
+import {startSystem} from './support/servers/system.ts'
 
 // The schemas are generated from types, which may be wrong. These tests compare them with three versions of the real
 // server.

@@ -1,12 +1,12 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from './support/build.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {startServer} from './support/server.ts'
-import {installedServer} from './support/servers.ts'
-import {readCodeBlocks} from './support/session.ts'
-import {likeExpected, readSteps} from './support/transcript.ts'
+import {readCodeBlocks} from './support/pages/code-blocks.ts'
+import {likeExpected, readSteps} from './support/pages/transcript.ts'
+import {ROOT} from './support/program/build.ts'
+import {startServer} from './support/servers/server.ts'
+import {installedServer} from './support/servers/versions.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
 const SHOP = join(ROOT, 'scripts', 'demo', 'shop')

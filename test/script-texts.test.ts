@@ -2,8 +2,8 @@ import {beforeAll, expect, test} from 'vitest'
 import {readErrorCodes} from '../src/lib/error-codes/table.ts'
 import {ApiError} from '../src/lib/jetstream/api.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {NOWHERE} from './support/nowhere.ts'
-import {startServer} from './support/server.ts'
+import {NOWHERE} from './support/servers/nowhere.ts'
+import {startServer} from './support/servers/server.ts'
 
 // Scripts written for the Go client search its output for these texts. The text around them may differ.
 

@@ -5,12 +5,12 @@ import {beforeAll, describe, expect, test} from 'vitest'
 import {newestNode} from '../scripts/newest-node.mjs'
 import {npm} from '../scripts/npm.mjs'
 import {packNpm} from '../scripts/pack.mjs'
-import {isWindows} from '../src/lib/platform.ts'
-import {ROOT} from './support/build.ts'
-import {nats} from './support/cli.ts'
+import {isWindows} from '../src/lib/os/platform.ts'
+import {copyProject} from './support/fixtures/project.ts'
 import {temporaryFolder} from './support/lifetime.ts'
-import {copyProject} from './support/project.ts'
-import {startServer, type TestServer} from './support/server.ts'
+import {ROOT} from './support/program/build.ts'
+import {nats} from './support/run/cli.ts'
+import {startServer, type TestServer} from './support/servers/server.ts'
 
 // Runs the main commands in environments that could break the whole program: the newest Node, the newest nats.js, older
 // servers, and an installation from the packed tarball.

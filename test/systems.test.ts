@@ -2,8 +2,8 @@ import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'n
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from './support/lifetime.ts'
-import {startServer} from './support/server.ts'
-import {installedServer} from './support/servers.ts'
+import {startServer} from './support/servers/server.ts'
+import {installedServer} from './support/servers/versions.ts'
 
 // System-dependent behaviour: files, names, programs, the editor. Works without a shell, so that it runs on Windows.
 

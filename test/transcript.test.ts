@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {likeExpected, formatOutput, readSteps, writeSteps} from './support/transcript.ts'
+import {formatOutput, likeExpected, readSteps, writeSteps} from './support/pages/transcript.ts'
 
 const BLOCK = `
 Text.

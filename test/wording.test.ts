@@ -2,7 +2,7 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {describeBuild} from '../scripts/program.mjs'
-import {BUILD, ROOT} from './support/build.ts'
+import {BUILD, ROOT} from './support/program/build.ts'
 
 /** Phrases that make readers stop. Write "reported" for "told", "existing" for "that is there". */
 const UNCLEAR = /\b(told|tells|tell of|whoever|of which|all the same|what (there )?is there|as it stands)\b/i

@@ -1,12 +1,12 @@
 import {existsSync} from 'node:fs'
 import {join} from 'node:path'
+import {NotFoundError} from '../lib/base/errors.ts'
+import {examples} from '../lib/base/flag-words.ts'
+import {quote} from '../lib/base/secrets.ts'
 import {NatsCommand, type Topic} from '../lib/command.ts'
-import {NotFoundError} from '../lib/errors.ts'
-import {makeFolder, readIfExists, replaceFile} from '../lib/files.ts'
-import {examples} from '../lib/flag-words.ts'
-import {Args, Flags, force, text} from '../lib/flags.ts'
+import {Args, Flags, force, text} from '../lib/flags/flags.ts'
+import {makeFolder, readIfExists, replaceFile} from '../lib/os/files.ts'
 import {counted} from '../lib/output/human.ts'
-import {quote} from '../lib/secrets.ts'
 
 export default class Cheat extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
+import {install} from '../completion/install.ts'
+import {currentShell, shells} from '../completion/shells.ts'
+import {UsageError} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {install} from '../lib/completion/install.ts'
-import {currentShell, shells} from '../lib/completion/shells.ts'
-import {UsageError} from '../lib/errors.ts'
-import {Args, Flags, override} from '../lib/flags.ts'
+import {Args, Flags, override} from '../lib/flags/flags.ts'
 
 export default class Completion extends NatsCommand {
   readonly impact = 'writes'

@@ -1,11 +1,11 @@
+import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/apply/flags.ts'
+import {planChanges} from '../lib/apply/plan/plan.ts'
+import {readManifests} from '../lib/apply/read/read.ts'
+import {renderMarkdown} from '../lib/apply/report/markdown.ts'
+import {renderPlan, toRecord} from '../lib/apply/report/render.ts'
+import {Exit, ExitCode} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {Exit, ExitCode} from '../lib/errors.ts'
-import {examples, Flags} from '../lib/flags.ts'
-import {contextInUse, listPaths, manifestArgs, manifestFlags, needSet} from '../lib/manifest/flags.ts'
-import {renderMarkdown} from '../lib/manifest/markdown.ts'
-import {planChanges} from '../lib/manifest/plan.ts'
-import {readManifests} from '../lib/manifest/read.ts'
-import {renderPlan, toRecord} from '../lib/manifest/render.ts'
+import {examples, Flags} from '../lib/flags/flags.ts'
 
 const FORMATS = ['text', 'markdown'] as const
 

@@ -1,17 +1,17 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
-import {NatsCommand} from '../lib/command.ts'
-import {makeFolder, replaceFile} from '../lib/files.ts'
-import {Args, examples, Flags, force, text, withFallbacks} from '../lib/flags.ts'
-import {chooseExportFormat, splitIntoFiles} from '../lib/manifest/export-files.ts'
+import {chooseExportFormat, splitIntoFiles} from '../lib/apply/export/export-files.ts'
 import {
   describeRemoved,
   keepProtection,
   type ReplacedFile,
   readReplaced,
   readWritten,
-} from '../lib/manifest/export-replaced.ts'
-import {describeStored, readStored} from '../lib/manifest/stored.ts'
+} from '../lib/apply/export/export-replaced.ts'
+import {describeStored, readStored} from '../lib/apply/export/stored.ts'
+import {NatsCommand} from '../lib/command.ts'
+import {Args, examples, Flags, force, text, withFallbacks} from '../lib/flags/flags.ts'
+import {makeFolder, replaceFile} from '../lib/os/files.ts'
 import {isInputTerminal} from '../lib/output/terminal.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const

@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {UsageError} from '../lib/base/errors.ts'
 import {BenchCommand} from '../lib/bench/command.ts'
 import type {EngineEnvironment} from '../lib/bench/engine.ts'
 import {rateFlag, size} from '../lib/bench/flags.ts'
 import {type Settings, servers} from '../lib/connection/settings.ts'
-import {UsageError} from '../lib/errors.ts'
-import {streamAt} from '../lib/files.ts'
-import {duration, examples, text, withFallbacks} from '../lib/flags.ts'
+import {duration, examples, text, withFallbacks} from '../lib/flags/flags.ts'
+import {streamAt} from '../lib/os/files.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'

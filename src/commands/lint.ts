@@ -1,8 +1,8 @@
+import {Exit, ExitCode} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
 import {lint, RULE_NAMES, renderReport, sameConnection} from '../lib/diagnosis/lint/lint.ts'
 import type {RuleName} from '../lib/diagnosis/lint/rules.ts'
-import {Exit, ExitCode} from '../lib/errors.ts'
-import {Args, duration, examples, Flags, withFallbacks} from '../lib/flags.ts'
+import {Args, duration, examples, Flags, withFallbacks} from '../lib/flags/flags.ts'
 import {shortList} from '../lib/output/human.ts'
 
 const MONTH_MS = 30 * 86_400_000

@@ -1,6 +1,6 @@
+import {CliError, ExitCode} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {CliError, ExitCode} from '../lib/errors.ts'
-import {Args, mayBeEmpty} from '../lib/flags.ts'
+import {Args, mayBeEmpty} from '../lib/flags/flags.ts'
 import {Composer} from '../lib/message/composer.ts'
 import type {Outgoing} from '../lib/message/outgoing.ts'
 import {counted, duration, number} from '../lib/output/human.ts'
@@ -55,7 +55,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       // Without --encode, the schema of records is for comparing `decoded` with the body.
       encoder: flags.ndjson && !flags.encode ? undefined : await this.encoder(flags),
       openDecodedCheck: async () => {
-        const {openDecodedCheck} = await import('../lib/bodies/edited.ts')
+        const {openDecodedCheck} = await import('../lib/codecs/edited.ts')
         return openDecodedCheck(this.schemaOptions(flags), 'to publish "decoded", pass --encode FORMAT', this.warn)
       },
     })

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../lib/command.ts'
-import {Args, count, duration, emptyIsNone, examples, Flags, header, mayBeEmpty} from '../lib/flags.ts'
+import {Args, count, duration, emptyIsNone, examples, Flags, header, mayBeEmpty} from '../lib/flags/flags.ts'
 import {encodeFlags} from '../lib/message/encoding.ts'
 import {type Message, parseHeaders} from '../lib/message/headers.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../lib/message/record.ts'

@@ -1,4 +1,4 @@
-import {Args, count, duration, Flags, mayBeEmpty, withFallbacks} from '../lib/flags.ts'
+import {Args, count, duration, Flags, mayBeEmpty, withFallbacks} from '../lib/flags/flags.ts'
 import {RequestCommand, requestFlags} from '../lib/request/command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */

@@ -1,10 +1,10 @@
+import {CliError, describeError, ExitCode, UsageError} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {type AddressResult, resolveAddresses, addressUrl, measureRoundTrips} from '../lib/connection/rtt.ts'
+import {type AddressResult, addressUrl, measureRoundTrips, resolveAddresses} from '../lib/connection/rtt.ts'
 import type {Settings} from '../lib/connection/settings.ts'
-import {CliError, describeError, ExitCode, UsageError} from '../lib/errors.ts'
-import {countArg, examples} from '../lib/flags.ts'
+import {countArg, examples} from '../lib/flags/flags.ts'
 import {duration} from '../lib/output/human.ts'
-import {type Server, formatUrl} from '../lib/wire/server.ts'
+import {formatUrl, type Server} from '../lib/wire/server.ts'
 
 /** Scripts search for this text. */
 const FAILED = 'Failed to compute rtt for'

@@ -1,17 +1,17 @@
 import {createReadStream} from 'node:fs'
 import {Readable} from 'node:stream'
+import {toUtf8} from '../lib/base/decode-text.ts'
+import {CliError, Exit, ExitCode} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {toUtf8} from '../lib/decode-text.ts'
-import {CliError, Exit, ExitCode} from '../lib/errors.ts'
-import {examples, Flags, readOnly} from '../lib/flags.ts'
+import {examples, Flags, readOnly} from '../lib/flags/flags.ts'
 import {openStdin, readLines} from '../lib/message/stdin.ts'
+import {toExitCode} from '../lib/os/signals.ts'
 import type {LineEditor} from '../lib/output/line-editor.ts'
 import {writeError} from '../lib/output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from '../lib/output/terminal.ts'
 import {createLineEditor, remember, savedForm} from '../lib/shell/history.ts'
 import {globalWords, Shell} from '../lib/shell/shell.ts'
 import {CommandReader} from '../lib/shell/syntax.ts'
-import {toExitCode} from '../lib/signals.ts'
 
 const MAX_LINE_BYTES = 64 * 1024 * 1024
 

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../lib/command.ts'
-import {Args, examples} from '../lib/flags.ts'
+import {Args, examples} from '../lib/flags/flags.ts'
 import {OutputStream} from '../lib/output/stream.ts'
 import {
   checkRequest,
@@ -13,7 +13,7 @@ import {
 } from '../lib/subscribe/flags.ts'
 import {type LimitOptions, Reception, type ReceptionOptions} from '../lib/subscribe/reception.ts'
 import {openSink} from '../lib/subscribe/sinks.ts'
-import {type MessageLine, toMessage, type MessageSink} from '../lib/subscribe/writers.ts'
+import {type MessageLine, type MessageSink, toMessage} from '../lib/subscribe/writers.ts'
 import {inboxPrefix} from '../lib/wire/internals.ts'
 
 type Filter = NonNullable<LimitOptions['isWanted']>

@@ -1,20 +1,20 @@
+import {CliError, ExitCode} from '../lib/base/errors.ts'
+import {delay} from '../lib/base/timer.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {CliError, ExitCode} from '../lib/errors.ts'
-import {writeNamedFile} from '../lib/files.ts'
-import {Args, count, examples, Flags, limit, text, valueFlag, withFallbacks} from '../lib/flags.ts'
+import {Args, count, examples, Flags, limit, text, valueFlag, withFallbacks} from '../lib/flags/flags.ts'
+import {writeNamedFile} from '../lib/os/files.ts'
 import {showLive} from '../lib/output/live-screen.ts'
 import {
+  createTopReader,
   firstConnections,
   HostNames,
-  type TopReading,
-  createTopReader,
   renderDelimited,
   renderTop,
   SORT_ORDERS,
+  type TopReading,
 } from '../lib/server/top.ts'
 import {parseSeconds} from '../lib/system/flags.ts'
 import {onlyServer} from '../lib/system/servers.ts'
-import {delay} from '../lib/timer.ts'
 
 /** The default page size of servers. The order is applied here too, to keep equal connections in place. */
 const PAGE = 1024

@@ -1,6 +1,6 @@
+import {CliError, ExitCode, UsageError} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {CliError, ExitCode, UsageError} from '../lib/errors.ts'
-import {Args, examples, Flags, header, mayBeEmpty} from '../lib/flags.ts'
+import {Args, examples, Flags, header, mayBeEmpty} from '../lib/flags/flags.ts'
 import {parseHeaders} from '../lib/message/headers.ts'
 import {checkSubject} from '../lib/message/subject.ts'
 import {renderRoute, toRoute, traceMessage} from '../lib/trace/trace.ts'

@@ -1,4 +1,4 @@
-import {Args, examples} from '../lib/flags.ts'
+import {Args, examples} from '../lib/flags/flags.ts'
 import {checkSubject} from '../lib/message/subject.ts'
 import {dateTime} from '../lib/output/human.ts'
 import {renderTable} from '../lib/output/table.ts'

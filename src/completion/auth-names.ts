@@ -1,7 +1,7 @@
 import {isSystem, selectedOperator} from '../lib/auth/select.ts'
-import {type Account, listAccounts, ignoreBroken, operators, listRoles, listUsers} from '../lib/auth/store.ts'
-import type {Candidate} from '../lib/completion/shells.ts'
+import {type Account, ignoreBroken, listAccounts, listRoles, listUsers, operators} from '../lib/auth/store.ts'
 import type {GivenWords} from './line.ts'
+import type {Candidate} from './shells.ts'
 
 /** The accounts of the operator on the command line or the selected one, or all accounts. */
 function accounts({'--operator': flag, operator: arg, account}: GivenWords): Account[] {

@@ -1,10 +1,10 @@
-import {type Candidate, shells} from '../lib/completion/shells.ts'
-import {sanitize} from '../lib/output/gate.ts'
+import {sanitize} from '../lib/output/sanitize.ts'
 import {flush, write} from '../lib/output/stdout.ts'
 import {listPlugins, type Plugin} from '../lib/plugins/find.ts'
 import {findNameKind, type NameQuery} from './kinds.ts'
 import {type CommandLine, readLine} from './line.ts'
 import type {names} from './names.ts'
+import {type Candidate, shells} from './shells.ts'
 
 /** Reads a file of the build: `help/publish.json`. */
 type ReadFile = (name: string) => string

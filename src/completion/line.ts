@@ -1,7 +1,7 @@
 import {type Node, own} from '../argv.ts'
-import type {Arg, Command, Flag} from '../help.ts'
-import {flagTableWithAliases} from '../lib/flag-aliases.ts'
-import {flagTable, flagWord} from '../lib/flag-words.ts'
+import type {Arg, Command, Flag} from '../help/help.ts'
+import {flagTable, flagWord} from '../lib/base/flag-words.ts'
+import {flagTableWithAliases} from '../lib/flags/aliases.ts'
 
 /** Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans. */
 export type GivenWords = {[name: string]: (string | boolean)[]}

@@ -1,9 +1,9 @@
-import type {Candidate} from '../lib/completion/shells.ts'
+import {maskUrls} from '../lib/base/secrets.ts'
 import {listContexts} from '../lib/connection/context/store.ts'
 import {isSystemStream} from '../lib/jetstream/name.ts'
 import {listPlugins} from '../lib/plugins/find.ts'
-import {maskUrls} from '../lib/secrets.ts'
 import type {NameQuery} from './kinds.ts'
+import type {Candidate} from './shells.ts'
 
 /** Names from the configuration and this program. */
 const local = {

@@ -1,26 +1,29 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {chooseDecoding, chooseSchemas} from './bodies/choose.ts'
-import type {Decoder} from './bodies/decoder.ts'
-import type {Encoder} from './bodies/encoder.ts'
-import type {DecodeFlags, PrintFlags} from './bodies/flags.ts'
-import type {Printing} from './bodies/printing.ts'
-import type {SchemaOptions} from './bodies/schemas.ts'
-import {config} from './config.ts'
-import {Connections, type ConnectionPool} from './connection/connections.ts'
+import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './base/errors.ts'
+import {toJson} from './base/json.ts'
+import {chooseDecoding, chooseSchemas} from './codecs/choose.ts'
+import type {Decoder} from './codecs/decoder.ts'
+import type {Encoder} from './codecs/encoder.ts'
+import type {DecodeFlags, PrintFlags} from './codecs/flags.ts'
+import type {Printing} from './codecs/printing.ts'
+import type {SchemaOptions} from './codecs/schemas.ts'
+import {type ConnectionPool, Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
-import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './errors.ts'
-import {globalFlags} from './flags.ts'
+import {globalFlags} from './flags/flags.ts'
+import {config} from './flags/oclif-config.ts'
+import {acceptWords, assignWords} from './flags/repeated-argument.ts'
+import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
-import {toJson} from './json.ts'
 import type {EncodeFlags} from './message/encoding.ts'
 import type {PrintedKind} from './message/format.ts'
-import type {Text} from './output/gate.ts'
-import {styled, useColorScheme} from './output/gate.ts'
+import {Interruption} from './os/signals.ts'
 import {clock} from './output/human.ts'
+import type {Text} from './output/sanitize.ts'
+import {styled, useColorScheme} from './output/sanitize.ts'
 import {
   checkOutput,
   continueWithoutOutput,
@@ -31,10 +34,7 @@ import {
   writeError,
 } from './output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
-import {acceptWords, assignWords} from './repeated-argument.ts'
-import {Interruption} from './signals.ts'
 import type {Servers} from './system/servers.ts'
-import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './usage.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
@@ -165,12 +165,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       return parsed
     } catch (error) {
       // Hidden aliases are tried last, so that they cannot change the meaning of a valid command line.
-      const replaced = (await import('./flag-aliases.ts')).replaceAliases(this.argv, known)
+      const replaced = (await import('./flags/aliases.ts')).replaceAliases(this.argv, known)
       if (replaced.some((word, i) => word !== this.argv[i])) {
         this.argv = replaced
         return this.parse(options)
       }
-      const {toUsageError} = await import('./parse-error.ts')
+      const {toUsageError} = await import('./flags/parse-error.ts')
       throw toUsageError(error as Error, this.ctor.id, this.argv, known)
     }
   }
@@ -220,7 +220,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const mayHint = !decoding && !flags.decode && form === 'text' && isOutputTerminal()
     if (!format && !expression && !decoding && !mayHint) return {form}
 
-    const {openPrinting} = await import('./bodies/printing.ts')
+    const {openPrinting} = await import('./codecs/printing.ts')
     return openPrinting({form, kind, format, decoding, mayHint, expression, warn: this.warn})
   }
 
@@ -228,7 +228,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected async decoder(flags: DecodeFlags): Promise<Decoder | undefined> {
     const decoding = chooseDecoding(flags, this.connections.context)
     if (!decoding) return undefined
-    const {Decoder} = await import('./bodies/decoder.ts')
+    const {Decoder} = await import('./codecs/decoder.ts')
     return Decoder.open({...decoding, form: this.jsonOutput ? 'json' : 'raw', warn: this.warn})
   }
 
@@ -238,7 +238,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (encode === undefined && schema)
       throw new UsageError('--schema needs a format', 'add --encode protobuf or --encode avro')
     if (encode === undefined) return undefined
-    return (await import('./bodies/encoder.ts')).Encoder.open(encode, this.schemaOptions(flags))
+    return (await import('./codecs/encoder.ts')).Encoder.open(encode, this.schemaOptions(flags))
   }
 
   /** The schemas of the flags, or else of the context. */

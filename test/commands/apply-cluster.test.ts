@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {startCluster} from '../support/server.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startCluster} from '../support/servers/server.ts'
 
 test('changes replicas and placement in two updates', async () => {
   const {nats, url} = await startCluster(3)

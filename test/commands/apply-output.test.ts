@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../support/server.ts'
+import {accountsConfig, createAccountPicker, startServer} from '../support/servers/server.ts'
 
 const next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}))
 

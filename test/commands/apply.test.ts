@@ -5,12 +5,12 @@ import {parse} from 'yaml'
 import {CONSUMER_FIELDS} from '../../src/lib/jetstream/config/consumer-fields.ts'
 import type {Fields} from '../../src/lib/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../src/lib/jetstream/config/stream-fields.ts'
-import {ROOT} from '../support/build.ts'
-import type {Client} from '../support/client.ts'
-import {connectTo} from '../support/client.ts'
-import {startHoldingProxy} from '../support/dam.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {accountsConfig, createAccountPicker, startServer, type TestServer} from '../support/server.ts'
+import {ROOT} from '../support/program/build.ts'
+import {startHoldingProxy} from '../support/proxies/hold.ts'
+import type {Client} from '../support/servers/client.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer, type TestServer} from '../support/servers/server.ts'
 
 const SECOND = 1e9
 

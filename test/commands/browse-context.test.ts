@@ -1,10 +1,10 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
-import {type Client, connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {NOWHERE} from '../support/nowhere.ts'
-import {Viewer} from '../support/screen.ts'
-import {startServer, type TestServer} from '../support/server.ts'
-import {ACCOUNTS} from '../support/system.ts'
+import {Viewer} from '../support/run/screen.ts'
+import {type Client, connectTo} from '../support/servers/client.ts'
+import {NOWHERE} from '../support/servers/nowhere.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
+import {ACCOUNTS} from '../support/servers/system.ts'
 
 // Actions reach the servers on the screen, and no others.
 

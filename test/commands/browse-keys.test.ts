@@ -1,9 +1,9 @@
 import {stripVTControlCharacters} from 'node:util'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {KEYS} from '../../src/lib/browse/view.ts'
-import {type Client, connectTo} from '../support/client.ts'
-import {Viewer} from '../support/screen.ts'
-import {type System, startSystem} from '../support/system.ts'
+import {Viewer} from '../support/run/screen.ts'
+import {type Client, connectTo} from '../support/servers/client.ts'
+import {type System, startSystem} from '../support/servers/system.ts'
 
 // No key deletes, consumes or changes anything without announcing it.
 

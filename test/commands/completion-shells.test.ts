@@ -1,11 +1,11 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {nats, startProgram} from '../support/cli.ts'
-import {connectTo, until} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {findProgram} from '../support/packages.ts'
-import {startServer} from '../support/server.ts'
+import {nats, startProgram} from '../support/run/cli.ts'
+import {connectTo, until} from '../support/servers/client.ts'
+import {startServer} from '../support/servers/server.ts'
+import {findProgram} from '../support/tools/packages.ts'
 
 // Types command lines with Tab into real shells, and checks the arguments that the program receives.
 

@@ -1,7 +1,7 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
-import type {Nats} from '../support/cli.ts'
-import {type Client, connectTo, type ToStore, until} from '../support/client.ts'
-import {freePorts, startCluster, startServer} from '../support/server.ts'
+import type {Nats} from '../support/run/cli.ts'
+import {type Client, connectTo, type ToStore, until} from '../support/servers/client.ts'
+import {freePorts, startCluster, startServer} from '../support/servers/server.ts'
 
 const REPLAY = 'dead-letters replay --all --force'
 const ADVISORIES = '$JS.EVENT.ADVISORY.CONSUMER'

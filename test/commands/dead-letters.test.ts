@@ -1,7 +1,7 @@
 import {beforeAll, beforeEach, expect, test} from 'vitest'
-import {type Client, connectTo, until} from '../support/client.ts'
-import {Viewer} from '../support/screen.ts'
-import {startCluster, startLeafNode, type TestCluster} from '../support/server.ts'
+import {Viewer} from '../support/run/screen.ts'
+import {type Client, connectTo, until} from '../support/servers/client.ts'
+import {startCluster, startLeafNode, type TestCluster} from '../support/servers/server.ts'
 
 const GIVEN_UP = '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES'
 

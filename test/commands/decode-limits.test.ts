@@ -2,9 +2,9 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {DECODED, REFUSED} from '../../benchmarks/large-bodies.mjs'
-import {connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {startServer} from '../support/server.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startServer} from '../support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

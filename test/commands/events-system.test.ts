@@ -2,11 +2,11 @@ import {errors, type Msg} from '@nats-io/nats-core'
 import {beforeAll, expect, test} from 'vitest'
 import {readEvent} from '../../src/lib/events/event.ts'
 import {listFaults} from '../../src/lib/schema/validate.ts'
-import {nats as program, type Running} from '../support/cli.ts'
-import {type Client, connectTo, until} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {startServer, type TestServer} from '../support/server.ts'
-import {ACCOUNTS, startSystem} from '../support/system.ts'
+import {nats as program, type Running} from '../support/run/cli.ts'
+import {type Client, connectTo, until} from '../support/servers/client.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
+import {ACCOUNTS, startSystem} from '../support/servers/system.ts'
 
 // Real servers send each of these events.
 

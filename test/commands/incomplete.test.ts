@@ -1,9 +1,9 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
-import {connectTo, until} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {startCluster, type TestCluster} from '../support/server.ts'
+import {connectTo, until} from '../support/servers/client.ts'
+import {startCluster, type TestCluster} from '../support/servers/server.ts'
 
 /** A cluster without the only server that had the stream LOST, the bucket GONE and the consumer COPY > AWAY. */
 let cluster: TestCluster

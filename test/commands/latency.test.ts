@@ -3,8 +3,8 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import type {BenchmarkResult} from '../../src/lib/bench/result.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {testRefusals} from '../support/refusals.ts'
-import {freePorts, startLeafNode, startServer} from '../support/server.ts'
+import {testRefusals} from '../support/run/refusals.ts'
+import {freePorts, startLeafNode, startServer} from '../support/servers/server.ts'
 
 const {hub, leaf} = await startLeafNode()
 const {nats} = hub

@@ -2,9 +2,9 @@ import {beforeAll, expect, test} from 'vitest'
 import type {LintReport} from '../../src/lib/diagnosis/lint/lint.ts'
 import {RULES} from '../../src/lib/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../src/lib/diagnosis/lint/state-rules.ts'
-import {type Client, connectTo} from '../support/client.ts'
-import {startLeafNode} from '../support/server.ts'
-import {type System, startSystem} from '../support/system.ts'
+import {type Client, connectTo} from '../support/servers/client.ts'
+import {startLeafNode} from '../support/servers/server.ts'
+import {type System, startSystem} from '../support/servers/system.ts'
 
 let system: System
 let client: Client

@@ -1,10 +1,10 @@
 import {randomBytes} from 'node:crypto'
 import {expect, test} from 'vitest'
 import {encodeRecord} from '../../src/lib/message/record.ts'
-import type {Options} from '../support/cli.ts'
-import {connectTo} from '../support/client.ts'
-import {testRefusals} from '../support/refusals.ts'
-import {startServer} from '../support/server.ts'
+import type {Options} from '../support/run/cli.ts'
+import {testRefusals} from '../support/run/refusals.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startServer} from '../support/servers/server.ts'
 
 let count = 0
 const server = await startServer({http: true})

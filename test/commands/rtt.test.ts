@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
 import {statistics} from '../../src/lib/connection/rtt.ts'
-import {until} from '../support/client.ts'
-import {testRefusals} from '../support/refusals.ts'
-import {freePorts, startServer} from '../support/server.ts'
+import {testRefusals} from '../support/run/refusals.ts'
+import {until} from '../support/servers/client.ts'
+import {freePorts, startServer} from '../support/servers/server.ts'
 
 const server = await startServer()
 const {nats} = server

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../support/client.ts'
-import {startServer} from '../support/server.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startServer} from '../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const {api, createStream} = await connectTo(url)

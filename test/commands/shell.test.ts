@@ -4,9 +4,9 @@ import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {savedForm} from '../../src/lib/shell/saved-lines.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {screenAfter} from '../support/screen.ts'
-import {startServer, type TestServer} from '../support/server.ts'
-import {typist} from '../support/typing.ts'
+import {screenAfter} from '../support/run/screen.ts'
+import {typist} from '../support/run/typing.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 let server: TestServer
 

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {connectTo, numbers, until} from '../support/client.ts'
-import {startDisconnectingProxy} from '../support/cutter.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {startServer} from '../support/server.ts'
+import {startDisconnectingProxy} from '../support/proxies/disconnect.ts'
+import {connectTo, numbers, until} from '../support/servers/client.ts'
+import {startServer} from '../support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

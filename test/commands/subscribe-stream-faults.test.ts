@@ -1,6 +1,6 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type Client, connectTo, numbers, until} from '../support/client.ts'
-import {startCluster, startServer, type TestCluster, type TestServer} from '../support/server.ts'
+import {type Client, connectTo, numbers, until} from '../support/servers/client.ts'
+import {startCluster, startServer, type TestCluster, type TestServer} from '../support/servers/server.ts'
 
 /** Stores numbers one by one. Repeats each until it is acknowledged, because the stream may have lost its leader. */
 async function storeSlowly(client: Client, subject: string, count: number, from: number, pause = 0): Promise<void> {

@@ -1,11 +1,11 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {nats} from '../support/cli.ts'
-import {type Client, connectTo} from '../support/client.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {NOWHERE} from '../support/nowhere.ts'
-import {testRefusals} from '../support/refusals.ts'
-import {startServer, type TestServer} from '../support/server.ts'
-import {subscribe} from '../support/subscribing.ts'
+import {nats} from '../support/run/cli.ts'
+import {testRefusals} from '../support/run/refusals.ts'
+import {subscribe} from '../support/run/subscribing.ts'
+import {type Client, connectTo} from '../support/servers/client.ts'
+import {NOWHERE} from '../support/servers/nowhere.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 const OFFLINE = ['-s', NOWHERE]
 

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {findCandidates} from '../../src/completion/complete.ts'
 import {findNameKind, type NameQuery} from '../../src/completion/kinds.ts'
-import {commands, globalFlags, readBuildFile} from '../support/build.ts'
+import {commands, globalFlags, readBuildFile} from '../support/program/build.ts'
 
 /** The candidates for the end of a line, and the requests for names. */
 async function complete(line: string, names: string[] = []) {

@@ -1,9 +1,16 @@
 import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {nkeyAuth, type OperatorAuth, operatorAuth, passwordAuth, secretFile, tokenAuth} from '../support/auth.ts'
-import {nats} from '../support/cli.ts'
-import {startServer, type TestServer} from '../support/server.ts'
+import {
+  nkeyAuth,
+  type OperatorAuth,
+  operatorAuth,
+  passwordAuth,
+  secretFile,
+  tokenAuth,
+} from '../support/fixtures/auth.ts'
+import {nats} from '../support/run/cli.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 const nkey = nkeyAuth()
 const operator: OperatorAuth = operatorAuth()

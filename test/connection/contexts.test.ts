@@ -1,11 +1,11 @@
 import {chmodSync, mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type OperatorAuth, operatorAuth, passwordAuth, secretFile, tokenAuth} from '../support/auth.ts'
-import {nats} from '../support/cli.ts'
+import {type OperatorAuth, operatorAuth, passwordAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {NOWHERE} from '../support/nowhere.ts'
-import {startServer, type TestServer} from '../support/server.ts'
+import {nats} from '../support/run/cli.ts'
+import {NOWHERE} from '../support/servers/nowhere.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 let password: TestServer
 let token: TestServer

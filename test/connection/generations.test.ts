@@ -1,10 +1,10 @@
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {nkeyAuth, operatorAuth, secretFile, tokenAuth} from '../support/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/certs.ts'
-import {nats} from '../support/cli.ts'
-import {freePorts, startServer} from '../support/server.ts'
-import {SERVERS, type ServerVersion} from '../support/servers.ts'
+import {nkeyAuth, operatorAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {nats} from '../support/run/cli.ts'
+import {freePorts, startServer} from '../support/servers/server.ts'
+import {SERVERS, type ServerVersion} from '../support/servers/versions.ts'
 
 const accepted = {code: 0, stderr: ''}
 

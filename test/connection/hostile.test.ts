@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {checkedInfo} from '../../src/lib/wire/fault.ts'
-import {nats} from '../support/cli.ts'
-import {INFO, infoLine, type Script, startPeer} from '../support/peer.ts'
-import {startServer} from '../support/server.ts'
+import {nats} from '../support/run/cli.ts'
+import {INFO, infoLine, type Script, startPeer} from '../support/servers/peer.ts'
+import {startServer} from '../support/servers/server.ts'
 
 /** Parts of the message of an internal error. */
 const INTERNAL_ERROR = /fault of nats|Cannot read properties|is not a function|undefined|NaN|\bnull\b|\[object/

@@ -3,10 +3,10 @@ import {connect, createInbox} from '@nats-io/transport-node'
 import {describe, expect, onTestFinished, test} from 'vitest'
 import {type ConnectionEvents, closeConnection, openConnection} from '../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../src/lib/connection/settings.ts'
-import {operatorAuth, passwordAuth, secretFile} from '../support/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/certs.ts'
-import {nats} from '../support/cli.ts'
-import {startCluster, startServer, type TestServer} from '../support/server.ts'
+import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {nats} from '../support/run/cli.ts'
+import {startCluster, startServer, type TestServer} from '../support/servers/server.ts'
 
 const CLOCK = String.raw`\d\d:\d\d:\d\d`
 const lines = (...patterns: string[]) => new RegExp(`^${patterns.map((line) => `${CLOCK} ${line}\n`).join('')}`)

@@ -1,8 +1,8 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {certificateAuthority, tlsConfig} from '../support/certs.ts'
-import {nats} from '../support/cli.ts'
-import {freePorts, startServer, type TestServer} from '../support/server.ts'
-import {type SocksProxy, startSocksProxy} from '../support/socks.ts'
+import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {type SocksProxy, startSocksProxy} from '../support/proxies/socks.ts'
+import {nats} from '../support/run/cli.ts'
+import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
 
 let server: TestServer
 let proxy: SocksProxy

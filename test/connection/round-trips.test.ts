@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {startProxy} from '../support/proxy.ts'
-import {startServer} from '../support/server.ts'
+import {startProxy} from '../support/proxies/proxy.ts'
+import {startServer} from '../support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 for (const line of [

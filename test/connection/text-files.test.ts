@@ -4,10 +4,10 @@ import {beforeAll, describe, expect, test} from 'vitest'
 import {prepare} from '../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../src/lib/connection/settings.ts'
 import {Store} from '../commands/context/support.ts'
-import {nkeyAuth, operatorAuth, secretFile} from '../support/auth.ts'
-import {certificateAuthority} from '../support/certs.ts'
-import {nats} from '../support/cli.ts'
-import {startServer, type TestServer} from '../support/server.ts'
+import {nkeyAuth, operatorAuth, secretFile} from '../support/fixtures/auth.ts'
+import {certificateAuthority} from '../support/fixtures/certs.ts'
+import {nats} from '../support/run/cli.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 const nkey = nkeyAuth()
 const operator = operatorAuth()

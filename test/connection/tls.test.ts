@@ -1,11 +1,11 @@
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {secretFile} from '../support/auth.ts'
-import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../support/certs.ts'
-import {nats} from '../support/cli.ts'
+import {secretFile} from '../support/fixtures/auth.ts'
+import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
-import {freePorts, startServer, type TestServer} from '../support/server.ts'
+import {nats} from '../support/run/cli.ts'
+import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
 
 type Servers = Record<'open' | 'tls' | 'mutual' | 'first' | 'wss' | 'elsewhere' | 'expired' | 'old', TestServer>
 let servers: Servers

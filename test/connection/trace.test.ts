@@ -2,9 +2,9 @@ import {connect, headers} from '@nats-io/transport-node'
 import {expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../src/lib/connection/settings.ts'
-import {operatorAuth, passwordAuth} from '../support/auth.ts'
-import {nats} from '../support/cli.ts'
-import {startServer, type TestServer} from '../support/server.ts'
+import {operatorAuth, passwordAuth} from '../support/fixtures/auth.ts'
+import {nats} from '../support/run/cli.ts'
+import {startServer, type TestServer} from '../support/servers/server.ts'
 
 async function traced(server: TestServer, flags: Record<string, string> = {}) {
   const trace: string[] = []

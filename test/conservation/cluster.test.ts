@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../support/client.ts'
-import {startSystem} from '../support/system.ts'
+import {connectTo} from '../support/servers/client.ts'
+import {startSystem} from '../support/servers/system.ts'
 import {LINES} from './lines.ts'
 import {checkConservation} from './run.ts'
 

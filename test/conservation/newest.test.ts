@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {typed} from '../support/build.ts'
+import {typed} from '../support/program/build.ts'
 import {findImpact, LINES} from './lines.ts'
 import {checkConservation, type Run, usesStreams} from './run.ts'
 

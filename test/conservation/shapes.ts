@@ -1,7 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {Objm} from '@nats-io/obj'
 import {createInbox} from '@nats-io/transport-node'
-import {type Client, until} from '../support/client.ts'
+import {type Client, until} from '../support/servers/client.ts'
 
 /** A kind of stream on which commands are tried. */
 export type Shape = {

@@ -5,7 +5,7 @@ import type {TestProject} from 'vitest/node'
 import {debianSource} from '../../src/lib/local-server/apt.ts'
 import {installServer} from '../../src/lib/local-server/install.ts'
 import {guard} from '../../src/lib/local-server/processes.ts'
-import {installedServer, SERVERS, type ServerVersion} from './servers.ts'
+import {installedServer, SERVERS, type ServerVersion} from './servers/versions.ts'
 
 declare module 'vitest' {
   export interface ProvidedContext {

@@ -1,14 +1,20 @@
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
+import {CliError, NotFoundError} from '../../lib/base/errors.ts'
+import {type Integer, plus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, Flags, force} from '../../lib/flags.ts'
-import {type Integer, plus} from '../../lib/integers.ts'
+import {Args, examples, Flags, force} from '../../lib/flags/flags.ts'
 import {unreachable} from '../../lib/jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../lib/jetstream/streams.ts'
+import {fileKey} from '../../lib/os/platform.ts'
 import {bytes, number} from '../../lib/output/human.ts'
-import {fileKey} from '../../lib/platform.ts'
-import {asError, eachStream, type BackupFailure, listFailures, type BackupProblem} from '../../lib/stream/backup/each.ts'
+import {
+  asError,
+  type BackupFailure,
+  type BackupProblem,
+  eachStream,
+  listFailures,
+} from '../../lib/stream/backup/each.ts'
 import {renderSaved, saveStream, UnsupportedError} from '../../lib/stream/backup/save.ts'
 
 export default class AccountBackup extends NatsCommand {

@@ -1,6 +1,6 @@
 import {accountSections, accountWarnings, identify, identitySections} from '../../lib/account/info.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 import {accountInfo, type AccountInfo as JetStreamInfo} from '../../lib/jetstream/requirements.ts'
 import {renderRecord} from '../../lib/output/record.ts'
 

@@ -1,14 +1,20 @@
 import {join} from 'node:path'
+import {mapConcurrently} from '../../lib/base/concurrent.ts'
+import {NotFoundError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {mapConcurrently} from '../../lib/concurrent.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, filterFlag, lossFlags} from '../../lib/flags.ts'
+import {Args, examples, filterFlag, lossFlags} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {type StreamConfig, streamNames} from '../../lib/jetstream/streams.ts'
-import type {Text} from '../../lib/output/gate.ts'
 import {counted} from '../../lib/output/human.ts'
-import {asError, eachStream, type BackupFailure, listFailures, type BackupProblem} from '../../lib/stream/backup/each.ts'
+import type {Text} from '../../lib/output/sanitize.ts'
+import {
+  asError,
+  type BackupFailure,
+  type BackupProblem,
+  eachStream,
+  listFailures,
+} from '../../lib/stream/backup/each.ts'
 import {backupFolders, readDescription} from '../../lib/stream/backup/folder.ts'
 import {alreadyExists, override, restoreWithProgress} from '../../lib/stream/backup/restore.ts'
 import {tagsFlag} from '../../lib/system/flags.ts'

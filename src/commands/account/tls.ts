@@ -1,7 +1,7 @@
 import type {CertificateInfo} from '../../lib/account/certificates.ts'
+import {CliError, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, UsageError} from '../../lib/errors.ts'
-import {duration, examples, Flags, withFallbacks} from '../../lib/flags.ts'
+import {duration, examples, Flags, withFallbacks} from '../../lib/flags/flags.ts'
 import {goDuration} from '../../lib/output/human.ts'
 import {getCertificate} from '../../lib/wire/internals.ts'
 

@@ -1,8 +1,8 @@
 import {CHECKS, checkStore} from '../../lib/auth/check-store.ts'
 import {chooseOperator} from '../../lib/auth/select.ts'
+import {Exit, ExitCode} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Exit, ExitCode} from '../../lib/errors.ts'
-import {Args, duration, examples, withFallbacks} from '../../lib/flags.ts'
+import {Args, duration, examples, withFallbacks} from '../../lib/flags/flags.ts'
 import {renderFindings, worstFirst} from '../../lib/output/findings.ts'
 import {counted} from '../../lib/output/human.ts'
 

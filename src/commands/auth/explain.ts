@@ -2,10 +2,10 @@ import {existsSync} from 'node:fs'
 import {explain} from '../../lib/auth/explain.ts'
 import {readText, shownFile} from '../../lib/auth/files.ts'
 import {readJwt} from '../../lib/auth/jwt.ts'
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {opener} from '../../lib/connection/location.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 
 export default class AuthExplain extends NatsCommand {
   readonly impact = 'reads'

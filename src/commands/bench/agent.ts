@@ -1,11 +1,11 @@
 import {hostname} from 'node:os'
+import {UsageError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import type {AgentEvent} from '../../lib/bench/agent/agent.ts'
 import {limitFlags} from '../../lib/bench/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {examples, text} from '../../lib/flags.ts'
+import {examples, text} from '../../lib/flags/flags.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class BenchAgent extends NatsCommand<AgentEvent> {
   readonly impact = 'writes'

@@ -1,12 +1,18 @@
+import {CliError, ExitCode, UsageError} from '../../lib/base/errors.ts'
 import {checkAll, parseAssertion} from '../../lib/bench/compare/assertions.ts'
-import {toComparisonJson, forReport, groupResults, renderGroup, listComparisonWarnings} from '../../lib/bench/compare/compare.ts'
+import {
+  forReport,
+  groupResults,
+  listComparisonWarnings,
+  renderGroup,
+  toComparisonJson,
+} from '../../lib/bench/compare/compare.ts'
 import {readResults} from '../../lib/bench/compare/read.ts'
 import {openReports} from '../../lib/bench/report/files.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, ExitCode, UsageError} from '../../lib/errors.ts'
-import {Args, Flags, text} from '../../lib/flags.ts'
-import {join} from '../../lib/output/gate.ts'
+import {Args, Flags, text} from '../../lib/flags/flags.ts'
 import {counted} from '../../lib/output/human.ts'
+import {join} from '../../lib/output/sanitize.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'

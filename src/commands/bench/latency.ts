@@ -1,6 +1,6 @@
 import {KindCommand} from '../../lib/bench/command.ts'
 import {latency} from '../../lib/bench/kinds/latency.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 
 export default class BenchLatency extends KindCommand {
   readonly impact = 'writes'

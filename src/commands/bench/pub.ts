@@ -1,6 +1,6 @@
 import {KindCommand} from '../../lib/bench/command.ts'
 import {pub} from '../../lib/bench/kinds/pub.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 
 export default class BenchPub extends KindCommand {
   readonly impact = 'writes'

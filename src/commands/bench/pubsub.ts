@@ -1,6 +1,6 @@
 import {KindCommand} from '../../lib/bench/command.ts'
 import {pubsub} from '../../lib/bench/kinds/pubsub.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 
 export default class BenchPubsub extends KindCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {BenchCommand} from '../../lib/bench/command.ts'
 import {agentFlags} from '../../lib/bench/flags.ts'
 import {loadPlan, renderPlan, renderResults, selectStages} from '../../lib/bench/plan-file/read.ts'
-import {Args, examples, Flags, force} from '../../lib/flags.ts'
+import {Args, examples, Flags, force} from '../../lib/flags/flags.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'

@@ -1,6 +1,6 @@
 import {KindCommand} from '../../lib/bench/command.ts'
 import {sub} from '../../lib/bench/kinds/sub.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 
 export default class BenchSub extends KindCommand {
   readonly impact = 'reads'

@@ -2,7 +2,8 @@ import {NatsCommand} from '../../lib/command.ts'
 import {buildConsumer, putConsumer} from '../../lib/consumer/config/build.ts'
 import {aboutField, contradictions, editableFlags} from '../../lib/consumer/config/flags.ts'
 import {renderConsumerInfo} from '../../lib/consumer/info.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
+import {namesOfGiven} from '../../lib/flags/usage.ts'
 import {
   CONSUMER,
   changeConfig,
@@ -15,7 +16,6 @@ import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
-import {namesOfGiven} from '../../lib/usage.ts'
 
 export default class ConsumerEdit extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {consumerFilter, findFlags} from '../../lib/consumer/find.ts'
-import {count, examples} from '../../lib/flags.ts'
+import {count, examples} from '../../lib/flags/flags.ts'
 import {describeMissingConsumers, listReachableConsumers} from '../../lib/jetstream/consumers.ts'
 import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'

@@ -1,5 +1,5 @@
+import {growth} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {growth} from '../../lib/integers.ts'
 import {consumerInfo, pickBoth} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'

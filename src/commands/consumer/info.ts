@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {renderConsumerInfo} from '../../lib/consumer/info.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 import {consumerWarnings} from '../../lib/jetstream/consumer-health.ts'
 import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/jetstream/pick.ts'

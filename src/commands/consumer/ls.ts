@@ -1,10 +1,10 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {findConsumers, listFlags, needsState, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
-import {examples, Flags} from '../../lib/flags.ts'
+import {examples, Flags} from '../../lib/flags/flags.ts'
 import {checkComplete} from '../../lib/jetstream/pages.ts'
 import {all, noSelect, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 
 export default class ConsumerLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,16 +1,16 @@
+import {CliError} from '../../lib/base/errors.ts'
+import type {Integer} from '../../lib/base/integers.ts'
+import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
 import {pauseUntil} from '../../lib/consumer/config/time.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
-import {CliError} from '../../lib/errors.ts'
-import {Args, confirmation, examples} from '../../lib/flags.ts'
-import type {Integer} from '../../lib/integers.ts'
+import {Args, confirmation, examples} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {pickBoth} from '../../lib/jetstream/consumers.ts'
 import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
 import {checkFeatures} from '../../lib/jetstream/requirements.ts'
 import {askText} from '../../lib/output/ask.ts'
 import {counted, dateTime, goDuration} from '../../lib/output/human.ts'
-import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 const HOUR = 3_600_000
 

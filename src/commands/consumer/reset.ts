@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {renderConsumerState} from '../../lib/consumer/info.ts'
-import {confirmation, examples, sequence} from '../../lib/flags.ts'
+import {confirmation, examples, sequence} from '../../lib/flags/flags.ts'
 import {pickBoth} from '../../lib/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {resetConsumer} from '../../lib/jetstream/loss/requests.ts'

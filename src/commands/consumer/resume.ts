@@ -1,12 +1,12 @@
+import {CliError} from '../../lib/base/errors.ts'
+import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
-import {CliError} from '../../lib/errors.ts'
-import {confirmation} from '../../lib/flags.ts'
+import {confirmation} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 import {counted, dateTime} from '../../lib/output/human.ts'
-import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 type Resumed = {stream: string; consumer: string; paused: boolean; paused_until?: string; dry_run?: boolean}
 

@@ -1,6 +1,8 @@
+import {UsageError} from '../../lib/base/errors.ts'
+import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {confirmation, examples} from '../../lib/flags.ts'
+import {confirmation, examples} from '../../lib/flags/flags.ts'
 import {ifAvailable, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/jetstream/consumers.ts'
 import {forecastDeletedConsumers} from '../../lib/jetstream/loss/forecast.ts'
@@ -8,8 +10,6 @@ import {deleteConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {offerAll, pickOptions} from '../../lib/jetstream/pick.ts'
 import {checkSame, infoForRemoval} from '../../lib/jetstream/remove.ts'
 import {counted} from '../../lib/output/human.ts'
-import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/several/select.ts'
 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
 

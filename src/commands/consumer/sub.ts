@@ -1,6 +1,6 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {emptyIsNone, examples, Flags} from '../../lib/flags.ts'
+import {emptyIsNone, examples, Flags} from '../../lib/flags/flags.ts'
 import {isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {goDuration} from '../../lib/output/human.ts'

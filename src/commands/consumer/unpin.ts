@@ -1,6 +1,6 @@
+import {CliError, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, UsageError} from '../../lib/errors.ts'
-import {Args, force} from '../../lib/flags.ts'
+import {Args, force} from '../../lib/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {askChoice} from '../../lib/output/ask.ts'

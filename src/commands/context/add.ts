@@ -1,5 +1,5 @@
 import {ContextCommand, saveFlags} from '../../lib/context/command.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 
 export default class ContextAdd extends ContextCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {contextPath} from '../../lib/connection/context/store.ts'
 import {ContextCommand, pickContext} from '../../lib/context/command.ts'
 import {editContext} from '../../lib/context/edit.ts'
-import {Args} from '../../lib/flags.ts'
+import {Args} from '../../lib/flags/flags.ts'
 
 export default class ContextEdit extends ContextCommand {
   readonly impact = 'writes'

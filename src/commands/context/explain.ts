@@ -1,3 +1,4 @@
+import {CliError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {
   probeSections,
@@ -8,8 +9,7 @@ import {
   showSettings,
 } from '../../lib/connection/explain.ts'
 import type {Probe} from '../../lib/connection/probe.ts'
-import {CliError} from '../../lib/errors.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {renderRecord} from '../../lib/output/record.ts'
 
 type Explained = {

@@ -1,8 +1,8 @@
+import {NotFoundError} from '../../lib/base/errors.ts'
 import {contextPath, readContext, selectedContext} from '../../lib/connection/context/store.ts'
 import {connectionFailure, tryConnection} from '../../lib/context/check.ts'
 import {ContextCommand, pickContext} from '../../lib/context/command.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
 
 export default class ContextInfo extends ContextCommand {

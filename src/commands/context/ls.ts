@@ -1,11 +1,11 @@
+import {maskUrls} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {READ_ONLY} from '../../lib/connection/context/context.ts'
 import {listContexts, selectedContext} from '../../lib/connection/context/store.ts'
 import {maskedContext} from '../../lib/context/render.ts'
-import {examples, Flags} from '../../lib/flags.ts'
-import {sanitize} from '../../lib/output/gate.ts'
+import {examples, Flags} from '../../lib/flags/flags.ts'
+import {sanitize} from '../../lib/output/sanitize.ts'
 import {renderTable} from '../../lib/output/table.ts'
-import {maskUrls} from '../../lib/secrets.ts'
 
 export default class ContextLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {contextExists, notFound, removeContext, selectedContext} from '../../lib/connection/context/store.ts'
 import {pickContext} from '../../lib/context/command.ts'
-import {Args, confirmation, examples, override, yes} from '../../lib/flags.ts'
+import {Args, confirmation, examples, override, yes} from '../../lib/flags/flags.ts'
 
 export default class ContextRm extends NatsCommand {
   readonly impact = 'deletes'

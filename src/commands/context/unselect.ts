@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {unselectContext} from '../../lib/connection/context/store.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 
 export default class ContextUnselect extends NatsCommand {
   readonly impact = 'writes'

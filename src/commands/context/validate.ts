@@ -1,8 +1,8 @@
+import {CliError, ExitCode} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {contextExists, contextNames, notFound} from '../../lib/connection/context/store.ts'
 import {type ContextCheck, checkContext, renderCheck} from '../../lib/context/check.ts'
-import {CliError, ExitCode} from '../../lib/errors.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 
 export default class ContextValidate extends NatsCommand {
   readonly impact = 'reads'

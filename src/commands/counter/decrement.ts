@@ -1,6 +1,6 @@
+import {minus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '../../lib/counter/counter.ts'
-import {minus} from '../../lib/integers.ts'
 
 export default class CounterDecrement extends NatsCommand {
   readonly impact = 'writes'

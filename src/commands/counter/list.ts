@@ -1,7 +1,7 @@
+import {CliError, ExitCode, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {counterStream, stream} from '../../lib/counter/counter.ts'
-import {CliError, ExitCode, UsageError} from '../../lib/errors.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {streamSubjects} from '../../lib/jetstream/streams.ts'
 import {checkSubject, refusePartialWildcards} from '../../lib/message/subject.ts'
 

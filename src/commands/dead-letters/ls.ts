@@ -1,10 +1,10 @@
+import {UsageError} from '../../lib/base/errors.ts'
+import {compareIntegers} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {type LetterSummary, toLetterSummary} from '../../lib/dead-letters/record.ts'
 import {renderLetters} from '../../lib/dead-letters/render.ts'
 import {selectionFlags, selector} from '../../lib/dead-letters/select.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, examples} from '../../lib/flags.ts'
-import {compareIntegers} from '../../lib/integers.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 
 export default class DeadLettersLs extends NatsCommand {
   readonly impact = 'reads'

@@ -25,7 +25,7 @@ import {
   selectionFlags,
   selector,
 } from '../../lib/dead-letters/select.ts'
-import {examples, text} from '../../lib/flags.ts'
+import {examples, text} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {checkDeletable} from '../../lib/jetstream/remove.ts'
 import {checkSubject} from '../../lib/message/subject.ts'

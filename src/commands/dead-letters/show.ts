@@ -1,9 +1,9 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {type LetterRecord, toLetterRecord} from '../../lib/dead-letters/record.ts'
 import {renderLetter} from '../../lib/dead-letters/render.ts'
 import {idArg, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
-import {examples, Flags} from '../../lib/flags.ts'
+import {examples, Flags} from '../../lib/flags/flags.ts'
 import {MessageWriter} from '../../lib/stream/messages.ts'
 
 export default class DeadLettersShow extends NatsCommand<LetterRecord> {

@@ -1,12 +1,12 @@
+import {NotFoundError} from '../../lib/base/errors.ts'
+import {nearest} from '../../lib/base/flag-words.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {errorsFlag, readErrorCodes} from '../../lib/error-codes/table.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {nearest} from '../../lib/flag-words.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {renderRecord} from '../../lib/output/record.ts'
 import {columns} from '../../lib/output/terminal.ts'
 import {wrap} from '../../lib/output/wrap.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class ErrorsLookup extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
+import {NotFoundError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/error-codes/table.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, Flags, readPattern} from '../../lib/flags.ts'
+import {Args, examples, Flags, readPattern} from '../../lib/flags/flags.ts'
 import {renderTable} from '../../lib/output/table.ts'
-import {quote} from '../../lib/secrets.ts'
 
 /** Sort orders by the names of the Go client. */
 const ORDERS: {[name: string]: 'error_code' | 'code' | 'description'} = {

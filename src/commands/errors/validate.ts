@@ -1,7 +1,7 @@
+import {CliError, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {entryFaults, errorsFlag, parseErrorCodes} from '../../lib/error-codes/table.ts'
-import {CliError, UsageError} from '../../lib/errors.ts'
-import {Args} from '../../lib/flags.ts'
+import {Args} from '../../lib/flags/flags.ts'
 import {inputName, readInputText} from '../../lib/message/stdin.ts'
 import {counted} from '../../lib/output/human.ts'
 

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/jetstream/bucket/kind.ts'

@@ -1,6 +1,6 @@
+import type {Integer} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {confirmation, duration, withFallbacks} from '../../lib/flags.ts'
-import type {Integer} from '../../lib/integers.ts'
+import {confirmation, duration, withFallbacks} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {compact} from '../../lib/kv/compact.ts'

@@ -1,14 +1,14 @@
 import {isUtf8} from 'node:buffer'
-import {readBodyKind} from '../../lib/bodies/kind.ts'
-import {loadCompressions} from '../../lib/bodies/load.ts'
+import {CliError} from '../../lib/base/errors.ts'
+import {readBodyKind} from '../../lib/codecs/kind.ts'
+import {loadCompressions} from '../../lib/codecs/load.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError} from '../../lib/errors.ts'
-import {MAX_FILE_SIZE} from '../../lib/files.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {describesValue, type Entry, keyArg, TTL_NOTE} from '../../lib/kv/entry.ts'
 import {currentValue} from '../../lib/kv/read.ts'
 import {encodeValue, putValue} from '../../lib/kv/write.ts'
+import {MAX_FILE_SIZE} from '../../lib/os/files.ts'
 
 export default class KvEditValue extends NatsCommand {
   readonly impact = 'writes'

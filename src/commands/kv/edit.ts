@@ -1,13 +1,13 @@
-import {confirmation} from '../../lib/flags.ts'
+import {BucketEditCommand} from '../../lib/apply/report/edit-command.ts'
+import {confirmation} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
-import {bucketInfo, toBucketName, KV} from '../../lib/jetstream/bucket/kind.ts'
+import {bucketInfo, KV, toBucketName} from '../../lib/jetstream/bucket/kind.ts'
 import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/kv/config.ts'
 import {countedEntries} from '../../lib/kv/record.ts'
-import {BucketEditCommand} from '../../lib/manifest/edit-command.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class KvEdit extends BucketEditCommand {

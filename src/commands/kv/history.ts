@@ -1,6 +1,6 @@
-import {decodeFlags} from '../../lib/bodies/flags.ts'
+import {decodeFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {type EntryRecord, patternArg, toRecord} from '../../lib/kv/entry.ts'

@@ -1,9 +1,10 @@
 import {createReadStream, fstatSync, openSync} from 'node:fs'
 import {addAbortSignal} from 'node:stream'
+import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {minus, plus} from '../../lib/base/integers.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, ExitCode} from '../../lib/errors.ts'
-import {Args, count, Flags} from '../../lib/flags.ts'
-import {minus, plus} from '../../lib/integers.ts'
+import {Args, count, Flags} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
@@ -11,7 +12,6 @@ import {BucketImport} from '../../lib/kv/import.ts'
 import {checkEntries, countedEntries} from '../../lib/kv/record.ts'
 import {openStdin} from '../../lib/message/stdin.ts'
 import {counted, number} from '../../lib/output/human.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class KvImport extends NatsCommand {
   readonly impact = 'deletes'
@@ -47,7 +47,9 @@ If the import stops early, it reports the line to continue from (--from-line).`
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       return {bucket: name, entries}
     }
-    const result = await new BucketImport(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(openInput)
+    const result = await new BucketImport(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(
+      openInput,
+    )
     const skipped = result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
     this.log(`Stored ${countedEntries(result.stored)} in ${name}${skipped}`)
     await this.reportReplaced(bucket, result.stored)

@@ -1,12 +1,12 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {listedBucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {KV} from '../../lib/jetstream/bucket/kind.ts'
 import {listBuckets} from '../../lib/jetstream/bucket/render.ts'
 import {checkPattern, type EntryRecord} from '../../lib/kv/entry.ts'
 import {renderKeys, writeKeys} from '../../lib/kv/render.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 
 export default class KvLs extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {sequenceArg} from '../../lib/flags.ts'
+import {sequenceArg} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {newKeyArg, TTL_NOTE, valueArg} from '../../lib/kv/entry.ts'

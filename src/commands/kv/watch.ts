@@ -1,6 +1,6 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, sequence, withFallbacks} from '../../lib/flags.ts'
+import {examples, Flags, sequence, withFallbacks} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {ChangeWriter} from '../../lib/jetstream/output.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, newBucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/jetstream/bucket/kind.ts'

@@ -1,9 +1,9 @@
+import type {Integer} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags.ts'
-import type {Integer} from '../../lib/integers.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {bucketArg, ignoreDigest} from '../../lib/jetstream/bucket/flags.ts'
 import {findObject, type ObjectMeta} from '../../lib/object/meta.ts'
-import {readObject, type ChunkSink, writeOutput} from '../../lib/object/read.ts'
+import {type ChunkSink, readObject, writeOutput} from '../../lib/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
   readonly impact = 'reads'

@@ -1,6 +1,7 @@
+import {UsageError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, type confirmation, duration, examples, Flags, type Given, withFallbacks} from '../../lib/flags.ts'
+import {Args, type confirmation, duration, examples, Flags, type Given, withFallbacks} from '../../lib/flags/flags.ts'
 import {ifPermitted, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {
@@ -20,7 +21,6 @@ import {ABANDONED, findOrphans, readContents, refuseBroken, removeOrphans} from 
 import {findMeta} from '../../lib/object/meta.ts'
 import {orphanedChunks, renderObjectStoreInfo} from '../../lib/object/render.ts'
 import {bytes, counted, goDuration} from '../../lib/output/human.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,8 +1,8 @@
-import {confirmation} from '../../lib/flags.ts'
+import {BucketEditCommand} from '../../lib/apply/report/edit-command.ts'
+import {confirmation} from '../../lib/flags/flags.ts'
 import {applyBucketOptions, updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, bucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'
-import {BucketEditCommand} from '../../lib/manifest/edit-command.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectEdit extends BucketEditCommand {

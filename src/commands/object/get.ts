@@ -1,13 +1,13 @@
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, examples, Flags, force, text} from '../../lib/flags.ts'
+import {Args, examples, Flags, force, text} from '../../lib/flags/flags.ts'
 import {bucketArg, ignoreDigest, progress} from '../../lib/jetstream/bucket/flags.ts'
 import {findTarget, getFile} from '../../lib/object/get.ts'
 import {findObject} from '../../lib/object/meta.ts'
 import {readObject, writeOutput} from '../../lib/object/read.ts'
+import {removeAbandoned} from '../../lib/os/partial-file.ts'
 import {bytes, duration} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
-import {removeAbandoned} from '../../lib/partial-file.ts'
 
 export default class ObjectGet extends NatsCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
+import {isDenied, NotFoundError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {isDenied, NotFoundError} from '../../lib/errors.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {chosenBucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT, pickBucket} from '../../lib/jetstream/bucket/kind.ts'
 import {streamWarnings} from '../../lib/jetstream/stream-health.ts'

@@ -1,11 +1,11 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags} from '../../lib/flags.ts'
+import {examples, Flags} from '../../lib/flags/flags.ts'
 import {listedBucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/jetstream/bucket/kind.ts'
 import {listBuckets} from '../../lib/jetstream/bucket/render.ts'
 import {readContents, refuseBroken} from '../../lib/object/contents.ts'
 import {renderContents} from '../../lib/object/render.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 
 export default class ObjectLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, bytes, filterFlag, force, header, metadataMap, repeatable, text} from '../../lib/flags.ts'
+import {Args, bytes, filterFlag, force, header, metadataMap, repeatable, text} from '../../lib/flags/flags.ts'
 import {bucketArg, progress} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
 import type {LossPlan} from '../../lib/jetstream/loss/announcement.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {force} from '../../lib/flags.ts'
+import {force} from '../../lib/flags/flags.ts'
 import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'

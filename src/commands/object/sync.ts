@@ -1,18 +1,18 @@
 import {resolve} from 'node:path'
+import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/errors.ts'
-import {Args, examples, Flags, force} from '../../lib/flags.ts'
+import {Args, examples, Flags, force} from '../../lib/flags/flags.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
 import type {LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {readContents, refuseBroken} from '../../lib/object/contents.ts'
 import {
-  type SyncAction,
   carryOut,
   isFolder,
   listFiles,
   planDownload,
   planUpload,
+  type SyncAction,
   type SyncPlan,
   summarize,
 } from '../../lib/object/sync.ts'

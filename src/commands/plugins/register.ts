@@ -1,10 +1,10 @@
 import {existsSync} from 'node:fs'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/errors.ts'
-import {writeOwnFile} from '../../lib/files.ts'
-import {Args, examples, Flags, filterFlag} from '../../lib/flags.ts'
+import {Args, examples, Flags, filterFlag} from '../../lib/flags/flags.ts'
+import {writeOwnFile} from '../../lib/os/files.ts'
 import {locate, nameFault, registrationFile} from '../../lib/plugins/find.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'

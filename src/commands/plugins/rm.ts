@@ -1,9 +1,9 @@
 import {rmSync} from 'node:fs'
+import {NotFoundError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, confirmation} from '../../lib/flags.ts'
+import {Args, confirmation} from '../../lib/flags/flags.ts'
 import {allPlugins, registrationFile} from '../../lib/plugins/find.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRm extends NatsCommand {
   readonly impact = 'deletes'

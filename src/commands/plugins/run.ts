@@ -1,9 +1,9 @@
+import {NotFoundError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, mayBeEmpty} from '../../lib/flags.ts'
+import {Args, examples, mayBeEmpty} from '../../lib/flags/flags.ts'
 import {RunsPlugin} from '../../lib/plugins/command.ts'
 import {allPlugins} from '../../lib/plugins/find.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class PluginsRun extends RunsPlugin {
   readonly impact = 'writes'

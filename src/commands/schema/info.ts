@@ -1,9 +1,9 @@
 import {stringify} from 'yaml'
+import {NotFoundError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {NotFoundError} from '../../lib/errors.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {findType, loadSchema, suggestType} from '../../lib/schema/types.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class SchemaInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, readPattern} from '../../lib/flags.ts'
+import {Args, readPattern} from '../../lib/flags/flags.ts'
 import {messageTypes} from '../../lib/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args} from '../../lib/flags.ts'
-import {parseDocument} from '../../lib/json-file.ts'
+import {Args} from '../../lib/flags/flags.ts'
+import {parseDocument} from '../../lib/formats/json-file.ts'
 import {inputName, readInputText} from '../../lib/message/stdin.ts'
 import {findType} from '../../lib/schema/types.ts'
 import {listFaults, notValid, renderFaults} from '../../lib/schema/validate.ts'

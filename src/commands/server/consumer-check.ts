@@ -1,5 +1,5 @@
-import {examples, filterFlag} from '../../lib/flags.ts'
-import {checkFlags, type ReplicaFigure, formatNode, formatPeers, ReplicaCheck} from '../../lib/server/replica-check.ts'
+import {examples, filterFlag} from '../../lib/flags/flags.ts'
+import {checkFlags, formatNode, formatPeers, ReplicaCheck, type ReplicaFigure} from '../../lib/server/replica-check.ts'
 import {consumerReplicas, type Replica} from '../../lib/server/replicas.ts'
 
 /** Counters are not compared, because they are only exact on the leader. */

@@ -1,7 +1,7 @@
+import {Exit, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CHECKS, type CheckName, diagnose, renderDiagnosis, readWholeSystem} from '../../lib/diagnosis/doctor.ts'
-import {Exit, UsageError} from '../../lib/errors.ts'
-import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags.ts'
+import {CHECKS, type CheckName, diagnose, readWholeSystem, renderDiagnosis} from '../../lib/diagnosis/doctor.ts'
+import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {archive} from '../../lib/system/flags.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]

@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
-import {Exit, UsageError} from '../../lib/errors.ts'
-import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags.ts'
+import {Exit, UsageError} from '../../lib/base/errors.ts'
+import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags/flags.ts'
 import {withExecEnvironment} from '../../lib/local-server/environment.ts'
 import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-server/launch.ts'
 import {runCommand} from '../../lib/output/programs.ts'

@@ -1,14 +1,14 @@
 import {constants, existsSync} from 'node:fs'
 import {access} from 'node:fs/promises'
 import {join} from 'node:path'
+import {UsageError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {shellWord} from '../../lib/connection/context/context.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {writeOwnFile} from '../../lib/files.ts'
-import {Args, examples, Flags, force, text, valueFlag, withFallbacks} from '../../lib/flags.ts'
+import {Args, examples, Flags, force, text, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
+import {writeOwnFile} from '../../lib/os/files.ts'
 import {askChoice, askText} from '../../lib/output/ask.ts'
-import {quote} from '../../lib/secrets.ts'
-import {basics, type TemplateServer, type TemplateName, templates} from '../../lib/server/templates.ts'
+import {basics, type TemplateName, type TemplateServer, templates} from '../../lib/server/templates.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */

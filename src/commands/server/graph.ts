@@ -1,9 +1,9 @@
+import {growth, plus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
-import {growth, plus} from '../../lib/integers.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
 import {conform} from '../../lib/system/conform.ts'
-import {collectAnswers, byNameOrId, onlyServer} from '../../lib/system/servers.ts'
+import {byNameOrId, collectAnswers, onlyServer} from '../../lib/system/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {

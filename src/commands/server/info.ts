@@ -1,11 +1,11 @@
+import type {Varz} from '../../api-types/monitoring.ts'
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {renderServerInfo} from '../../lib/server/info.ts'
 import type {Answer} from '../../lib/system/answer.ts'
 import {archive} from '../../lib/system/flags.ts'
-import {collectAnswers, byNameOrId, type ServerSelection} from '../../lib/system/servers.ts'
-import type {Varz} from '../../messages/monitoring.ts'
+import {byNameOrId, collectAnswers, type ServerSelection} from '../../lib/system/servers.ts'
 
 export default class ServerInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
+import {UsageError} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {resolveTimeout} from '../../lib/connection/settings.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {examples, Flags, text} from '../../lib/flags.ts'
+import {examples, Flags, text} from '../../lib/flags/flags.ts'
 import {SUITES, type Suite} from '../../lib/local-server/apt.ts'
 import {installServer} from '../../lib/local-server/install.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class ServerInstall extends NatsCommand {
   readonly impact = 'writes'

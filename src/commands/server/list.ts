@@ -1,16 +1,16 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {countArg, examples, Flags} from '../../lib/flags.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {countArg, examples, Flags} from '../../lib/flags/flags.ts'
 import {number} from '../../lib/output/human.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 import type {Statsz} from '../../lib/server/answers.ts'
 import {
   LIST_ORDERS,
   orderServers,
   renderClusters,
   renderServers,
-  toServerRow,
   type ServerRow,
   serversCsv,
+  toServerRow,
 } from '../../lib/server/list.ts'
 import type {Answer, ServerInfo} from '../../lib/system/answer.ts'
 import {archive, selected, selection} from '../../lib/system/flags.ts'

@@ -1,13 +1,13 @@
+import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, ExitCode} from '../../lib/errors.ts'
-import {Args} from '../../lib/flags.ts'
+import {Args} from '../../lib/flags/flags.ts'
 import {openStdin, readLines} from '../../lib/message/stdin.ts'
 import {checkSubject, MAX_SUBJECT_LENGTH} from '../../lib/message/subject.ts'
 import {subjectMapping} from '../../lib/message/subject-mapping.ts'
 import {askText} from '../../lib/output/ask.ts'
 import {number} from '../../lib/output/human.ts'
 import {isInputTerminal} from '../../lib/output/terminal.ts'
-import {quote} from '../../lib/secrets.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']

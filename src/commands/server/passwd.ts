@@ -1,8 +1,8 @@
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Flags, valueFlag, withFallbacks} from '../../lib/flags.ts'
+import {Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {askSecret} from '../../lib/output/ask.ts'
-import {generatePassword, hashPassword, findPasswordProblem, readPassword} from '../../lib/server/password.ts'
+import {findPasswordProblem, generatePassword, hashPassword, readPassword} from '../../lib/server/password.ts'
 
 const DEFAULT_COST = 11
 const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>

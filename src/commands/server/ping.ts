@@ -1,14 +1,14 @@
+import {CliError, ExitCode, UsageError} from '../../lib/base/errors.ts'
+import {delay} from '../../lib/base/timer.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, ExitCode, UsageError} from '../../lib/errors.ts'
-import {count, countArg, examples, Flags} from '../../lib/flags.ts'
-import type {Span} from '../../lib/output/gate.ts'
+import {count, countArg, examples, Flags} from '../../lib/flags/flags.ts'
 import {duration, goDuration} from '../../lib/output/human.ts'
 import {plot} from '../../lib/output/plot.ts'
+import type {Span} from '../../lib/output/sanitize.ts'
 import {renderTable} from '../../lib/output/table.ts'
 import {columns, rows} from '../../lib/output/terminal.ts'
 import type {Answer, Fault} from '../../lib/system/answer.ts'
 import {collectAnswers, complete} from '../../lib/system/servers.ts'
-import {delay} from '../../lib/timer.ts'
 
 const ROUND_MS = 1000
 const NAME_WIDTH = 60

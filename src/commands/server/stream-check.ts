@@ -1,4 +1,4 @@
-import {examples, filterFlag} from '../../lib/flags.ts'
+import {examples, filterFlag} from '../../lib/flags/flags.ts'
 import {checkFlags, formatNode, formatPeers, ReplicaCheck} from '../../lib/server/replica-check.ts'
 import {streamReplicas} from '../../lib/server/replicas.ts'
 

@@ -1,12 +1,12 @@
+import {allInOrder} from '../../lib/base/concurrent.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {allInOrder} from '../../lib/concurrent.ts'
-import {emptyIsNone, examples, Flags, readPattern} from '../../lib/flags.ts'
+import {emptyIsNone, examples, Flags, readPattern} from '../../lib/flags/flags.ts'
 import {
   instanceArgs,
   instanceFlags,
-  selectInstances,
   matchStats,
   renderInfo,
+  selectInstances,
   withEndpoints,
 } from '../../lib/service/info.ts'
 import {complete, Services} from '../../lib/service/services.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples} from '../../lib/flags.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {renderInstances} from '../../lib/service/info.ts'
 import {complete, Services} from '../../lib/service/services.ts'

@@ -1,7 +1,7 @@
-import {Args, Flags, mayBeEmpty} from '../../lib/flags.ts'
+import {Args, Flags, mayBeEmpty} from '../../lib/flags/flags.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {RequestCommand, requestFlags} from '../../lib/request/command.ts'
-import {readServiceError, findEndpoint, Services} from '../../lib/service/services.ts'
+import {findEndpoint, readServiceError, Services} from '../../lib/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, duration, examples, Flags, filterFlag, header, mayBeEmpty} from '../../lib/flags.ts'
+import {Args, duration, examples, Flags, filterFlag, header, mayBeEmpty} from '../../lib/flags/flags.ts'
 import {encodeFlags} from '../../lib/message/encoding.ts'
 import type {Message} from '../../lib/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '../../lib/message/record.ts'

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {examples} from '../../lib/flags.ts'
-import {instanceArgs, instanceFlags, selectInstances, renderStats} from '../../lib/service/info.ts'
+import {examples} from '../../lib/flags/flags.ts'
+import {instanceArgs, instanceFlags, renderStats, selectInstances} from '../../lib/service/info.ts'
 import {complete, Services} from '../../lib/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {

@@ -1,8 +1,8 @@
+import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {CliError, ExitCode} from '../../lib/errors.ts'
-import {writeNamedFile} from '../../lib/files.ts'
-import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/flags.ts'
+import {Args, examples, Flags, ignoredAll, lossFlags, text} from '../../lib/flags/flags.ts'
 import {ifFound, ifPermitted} from '../../lib/jetstream/api.ts'
 import {checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
@@ -11,7 +11,7 @@ import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {type StreamConfig, streamInfo} from '../../lib/jetstream/streams.ts'
-import {toJson} from '../../lib/json.ts'
+import {writeNamedFile} from '../../lib/os/files.ts'
 import {
   addFlags,
   buildStream,

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, bytes, examples, Flags, ignoredAll} from '../../lib/flags.ts'
+import {Args, bytes, examples, Flags, ignoredAll} from '../../lib/flags/flags.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {checkExists} from '../../lib/jetstream/streams.ts'
 import {bytes as humanBytes} from '../../lib/output/human.ts'

@@ -1,6 +1,6 @@
-import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, count, examples, Flags} from '../../lib/flags.ts'
+import {Args, count, examples, Flags} from '../../lib/flags/flags.ts'
 import {writeMessages} from '../../lib/jetstream/output.ts'
 import {pickStream} from '../../lib/jetstream/pick.ts'
 import {readSlice} from '../../lib/jetstream/read/reader.ts'
@@ -8,8 +8,8 @@ import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
-  type StoredRecord,
   resolveSlice,
+  type StoredRecord,
   toStored,
 } from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'

@@ -1,6 +1,6 @@
+import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, lossFlags} from '../../lib/flags.ts'
+import {Args, lossFlags} from '../../lib/flags/flags.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '../../lib/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'

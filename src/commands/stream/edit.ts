@@ -1,6 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {streamAdvice} from '../../lib/diagnosis/lint/rules.ts'
-import {examples} from '../../lib/flags.ts'
+import {examples} from '../../lib/flags/flags.ts'
+import {namesOfGiven} from '../../lib/flags/usage.ts'
 import {
   changeConfig,
   changeDescription,
@@ -16,7 +17,6 @@ import {all, streamArg} from '../../lib/jetstream/pick.ts'
 import {pickStreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
 import {aboutField, buildStream, contradictions, removalFlags, streamFlags} from '../../lib/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/stream/info.ts'
-import {namesOfGiven} from '../../lib/usage.ts'
 
 export default class StreamEdit extends NatsCommand {
   readonly impact = 'deletes'

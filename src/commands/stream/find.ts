@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {count, examples, Flags, ignoredAll} from '../../lib/flags.ts'
+import {count, examples, Flags, ignoredAll} from '../../lib/flags/flags.ts'
 import {checkComplete} from '../../lib/jetstream/pages.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 import {findFlags, findStreams} from '../../lib/stream/find.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
 

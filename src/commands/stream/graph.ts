@@ -1,5 +1,5 @@
+import {growth, minus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {growth, minus} from '../../lib/integers.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'

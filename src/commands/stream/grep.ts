@@ -1,7 +1,7 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {CliError, UsageError} from '../../lib/base/errors.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CliError, UsageError} from '../../lib/errors.ts'
-import {Args, count, examples, Flags, text} from '../../lib/flags.ts'
+import {Args, count, examples, Flags, text} from '../../lib/flags/flags.ts'
 import {checkName} from '../../lib/jetstream/name.ts'
 import {writeMessages} from '../../lib/jetstream/output.ts'
 import {readSlice} from '../../lib/jetstream/read/reader.ts'
@@ -11,8 +11,8 @@ import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
-  type StoredRecord,
   resolveSlice,
+  type StoredRecord,
   toStored,
 } from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'

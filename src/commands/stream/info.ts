@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags} from '../../lib/flags.ts'
+import {examples, Flags} from '../../lib/flags/flags.ts'
 import {all, noSelect, streamArg} from '../../lib/jetstream/pick.ts'
 import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
 import {pickStreamInfo} from '../../lib/jetstream/streams.ts'

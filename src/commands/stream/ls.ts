@@ -1,10 +1,10 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {examples, Flags, filterFlag} from '../../lib/flags.ts'
+import {examples, Flags, filterFlag} from '../../lib/flags/flags.ts'
 import {isSystemStream} from '../../lib/jetstream/name.ts'
 import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 import {listReachableStreams, streamNames} from '../../lib/jetstream/streams.ts'
-import {styled} from '../../lib/output/gate.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 import {renderStreams} from '../../lib/stream/report.ts'
 
 export default class StreamLs extends NatsCommand {

@@ -1,6 +1,15 @@
-import {mapConcurrently} from '../../lib/concurrent.ts'
-import {confirmation, examples, sequence, text} from '../../lib/flags.ts'
-import {type Integer, plus} from '../../lib/integers.ts'
+import {mapConcurrently} from '../../lib/base/concurrent.ts'
+import {type Integer, plus} from '../../lib/base/integers.ts'
+import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {
+  matchAll,
+  PATTERNS,
+  refuseAll,
+  selectStreams,
+  selectsMultipleStreams,
+  streamsArg,
+} from '../../lib/bulk/select.ts'
+import {confirmation, examples, sequence, text} from '../../lib/flags/flags.ts'
 import {explainFailure, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import {countPurged} from '../../lib/jetstream/loss/purge.ts'
@@ -10,8 +19,6 @@ import {checkAsShown, checkDeletable} from '../../lib/jetstream/remove.ts'
 import {type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
 import {counted} from '../../lib/output/human.ts'
-import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
-import {selectsMultipleStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {renderStreamState} from '../../lib/stream/info.ts'
 import {renderSelected} from '../../lib/stream/selected.ts'
 
@@ -79,7 +86,12 @@ export default class StreamPurge extends BulkCommand {
     return this.changeOne({effect, streams: [step.name], isChange: expected > 0}, {...step, run}, flags)
   }
 
-  private purge(api: JetStreamApi, info: StreamInfo, expected: Integer, {force, ...selection}: Options): BulkStep<Purged> {
+  private purge(
+    api: JetStreamApi,
+    info: StreamInfo,
+    expected: Integer,
+    {force, ...selection}: Options,
+  ): BulkStep<Purged> {
     const {name} = info.config
     return {
       name,

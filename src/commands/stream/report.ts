@@ -1,6 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {writeNamedFile} from '../../lib/files.ts'
-import {examples, Flags, filterFlag, type Given, text} from '../../lib/flags.ts'
+import {examples, Flags, filterFlag, type Given, text} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {countLeaders, renderLeaders} from '../../lib/jetstream/balance.ts'
 import {warningsOfAll} from '../../lib/jetstream/consumer-health.ts'
@@ -8,13 +7,14 @@ import {isSystemStream} from '../../lib/jetstream/name.ts'
 import {checkComplete, describeMissing} from '../../lib/jetstream/pages.ts'
 import {streamWarnings} from '../../lib/jetstream/stream-health.ts'
 import {listReachableStreams} from '../../lib/jetstream/streams.ts'
-import {join, styled, type Text} from '../../lib/output/gate.ts'
+import {writeNamedFile} from '../../lib/os/files.ts'
 import {shortList} from '../../lib/output/human.ts'
+import {join, styled, type Text} from '../../lib/output/sanitize.ts'
 import {
+  listReplications,
   renderReplication,
   renderReport,
   renderReportCsv,
-  listReplications,
   sortStreams,
   toDot,
 } from '../../lib/stream/report.ts'

@@ -10,11 +10,11 @@ import {
   lossFlags,
   repeatable,
   text,
-} from '../../lib/flags.ts'
+} from '../../lib/flags/flags.ts'
 import {readConfigFile} from '../../lib/jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
 import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
-import type {Text} from '../../lib/output/gate.ts'
+import type {Text} from '../../lib/output/sanitize.ts'
 import {readDescription} from '../../lib/stream/backup/folder.ts'
 import {checkAbsent, override, restoreWithProgress} from '../../lib/stream/backup/restore.ts'
 

@@ -1,14 +1,21 @@
-import {mapConcurrently} from '../../lib/concurrent.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {confirmation, examples} from '../../lib/flags.ts'
-import type {Integer} from '../../lib/integers.ts'
+import {mapConcurrently} from '../../lib/base/concurrent.ts'
+import {UsageError} from '../../lib/base/errors.ts'
+import type {Integer} from '../../lib/base/integers.ts'
+import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
+import {
+  matchAll,
+  PATTERNS,
+  refuseAll,
+  selectStreams,
+  selectsMultipleStreams,
+  streamsArg,
+} from '../../lib/bulk/select.ts'
+import {confirmation, examples} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {forecastDeletedStream} from '../../lib/jetstream/loss/forecast.ts'
 import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
 import {describeContent, infoForRemoval, removeStream} from '../../lib/jetstream/remove.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
-import {BulkCommand, type BulkStep} from '../../lib/several/command.ts'
-import {selectsMultipleStreams, matchAll, PATTERNS, refuseAll, selectStreams, streamsArg} from '../../lib/several/select.ts'
 import {describeStreams, renderSelected} from '../../lib/stream/selected.ts'
 
 /** Number of streams whose origins are examined at the same time. */

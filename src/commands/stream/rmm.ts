@@ -1,6 +1,6 @@
+import {NotFoundError, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {NotFoundError, UsageError} from '../../lib/errors.ts'
-import {confirmation, sequenceArg} from '../../lib/flags.ts'
+import {confirmation, sequenceArg} from '../../lib/flags/flags.ts'
 import {ApiError} from '../../lib/jetstream/api.ts'
 import {deleteMessage} from '../../lib/jetstream/loss/requests.ts'
 import {askSequence, offerAll, pickOptions, pickStream, streamArg} from '../../lib/jetstream/pick.ts'

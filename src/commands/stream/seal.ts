@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, force} from '../../lib/flags.ts'
+import {Args, force} from '../../lib/flags/flags.ts'
 import {updateStream} from '../../lib/jetstream/make-stream.ts'
 import {offerAll, pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'

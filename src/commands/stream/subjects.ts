@@ -1,10 +1,10 @@
+import {compareIntegers} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, examples, Flags} from '../../lib/flags.ts'
-import {compareIntegers} from '../../lib/integers.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {streamSubjects} from '../../lib/jetstream/streams.ts'
-import {styled} from '../../lib/output/gate.ts'
 import {number} from '../../lib/output/human.ts'
+import {styled} from '../../lib/output/sanitize.ts'
 import {columns} from '../../lib/output/terminal.ts'
 import {renderSubjects} from '../../lib/stream/report.ts'
 

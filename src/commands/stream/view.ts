@@ -1,15 +1,21 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/bodies/flags.ts'
+import {UsageError} from '../../lib/base/errors.ts'
+import {plus} from '../../lib/base/integers.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {UsageError} from '../../lib/errors.ts'
-import {Args, countArg, duration, examples, Flags, filterFlag, sequence} from '../../lib/flags.ts'
-import {plus} from '../../lib/integers.ts'
+import {Args, countArg, duration, examples, Flags, filterFlag, sequence} from '../../lib/flags/flags.ts'
 import {all, pickStream} from '../../lib/jetstream/pick.ts'
 import type {Position} from '../../lib/jetstream/read/position.ts'
 import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import {Translation} from '../../lib/message/program.ts'
 import {askYes} from '../../lib/output/ask.ts'
 import {isInputTerminal, isOutputTerminal} from '../../lib/output/terminal.ts'
-import {MessageWriter, type StreamMessage, type StoredRecord, resolveSlice, toStored} from '../../lib/stream/messages.ts'
+import {
+  MessageWriter,
+  resolveSlice,
+  type StoredRecord,
+  type StreamMessage,
+  toStored,
+} from '../../lib/stream/messages.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
 const MAX_PAGE = 25

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {greatest, type Integer} from '../integers.ts'
+import {greatest, type Integer} from '../base/integers.ts'
 import {type AccountInfo, listTiers, type Usage} from '../jetstream/requirements.ts'
 import {isNearLimit} from '../jetstream/stream-health.ts'
 import {bytes, duration, goDuration, number} from '../output/human.ts'

@@ -1,9 +1,9 @@
 import {rmSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
+import {CliError, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {checkName} from '../connection/context/context.ts'
-import {CliError, UsageError} from '../errors.ts'
-import {readIfExists, writeOwnFile} from '../files.ts'
-import {quote} from '../secrets.ts'
+import {readIfExists, writeOwnFile} from '../os/files.ts'
 import {changing, refuseTaken, resigned} from './change.ts'
 import type {UserLimits} from './claims.ts'
 import {credentials} from './files.ts'
@@ -13,20 +13,20 @@ import {
   type Account,
   credsFile,
   findKey,
+  findPlainSigner,
+  findUserRole,
   isBearerRefused,
   isRevoked,
   isScoped,
   listPlainKeys,
-  findPlainSigner,
+  listUserSigners,
   readAccount,
   readUser,
   revokedUntil,
-  findUserRole,
   saveKey,
   signerAmong,
   type User,
   userFile,
-  listUserSigners,
 } from './store.ts'
 import {checkRoleTags} from './user-limits.ts'
 

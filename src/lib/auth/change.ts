@@ -1,10 +1,10 @@
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import type {KeyPair} from '@nats-io/nkeys'
+import {CliError, ExitCode, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {checkName} from '../connection/context/context.ts'
-import {CliError, ExitCode, UsageError} from '../errors.ts'
-import {readIfExists, withLock, writeOwnFile} from '../files.ts'
-import {quote} from '../secrets.ts'
+import {readIfExists, withLock, writeOwnFile} from '../os/files.ts'
 import {checkNumbers, UNLIMITED} from './account-limits.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
 import {withTags} from './flags.ts'
@@ -14,9 +14,9 @@ import {
   type Account,
   accountFile,
   accountFolder,
-  listAccountSigners,
   type Entity,
   isTrusted,
+  listAccountSigners,
   nscFolder,
   type Operator,
   operatorFile,

@@ -1,8 +1,8 @@
-import {statIfExists} from '../files.ts'
 import {covers} from '../message/subject.ts'
+import {statIfExists} from '../os/files.ts'
+import {isWindows} from '../os/platform.ts'
 import type {Finding, Severity} from '../output/findings.ts'
 import {duration} from '../output/human.ts'
-import {isWindows} from '../platform.ts'
 import {checkNumbers} from './account-limits.ts'
 import type {Claims} from './claims.ts'
 import {localSubject} from './exports.ts'
@@ -11,17 +11,17 @@ import {checkRenaming} from './imports.ts'
 import {isCurrent, readJwt} from './jwt.ts'
 import {
   type Account,
-  listAccounts,
   credsFile,
+  findUserRole,
   hasKey,
   isBearerRefused,
   isRevoked,
   isTrusted,
   keyFile,
-  operators,
-  findUserRole,
+  listAccounts,
   listUserSigners,
   listUsers,
+  operators,
 } from './store.ts'
 import {restricts} from './user-limits.ts'
 

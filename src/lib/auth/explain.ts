@@ -5,13 +5,13 @@ import {isCurrent} from './jwt.ts'
 import {renderAccountClaims, shownTime} from './render.ts'
 import {
   type Account,
-  listAccounts,
   ignoreBroken,
   isRevoked,
   isScoped,
-  operators,
+  listAccounts,
   listRoles,
   listUserSigners,
+  operators,
 } from './store.ts'
 import {permissionSections} from './user-limits.ts'
 

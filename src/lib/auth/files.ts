@@ -1,10 +1,10 @@
 import {existsSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError, ExitCode, NotFoundError} from '../errors.ts'
-import {streamAt, writeOwnFile} from '../files.ts'
+import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
+import {MASK, mayBeSecret, quote} from '../base/secrets.ts'
 import {readInputBytes, readInputText} from '../message/stdin.ts'
-import {MASK, mayBeSecret, quote} from '../secrets.ts'
-import {extractKey, kindOfKey, getSeed} from './nkeys.ts'
+import {streamAt, writeOwnFile} from '../os/files.ts'
+import {extractKey, getSeed, kindOfKey} from './nkeys.ts'
 import {findKey, keyFile, type User} from './store.ts'
 
 /*

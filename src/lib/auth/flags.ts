@@ -1,6 +1,6 @@
-import {UsageError} from '../errors.ts'
-import {Flags, type Given, mayBeEmpty, override, repeatable, text} from '../flags.ts'
-import {maskUrls} from '../secrets.ts'
+import {UsageError} from '../base/errors.ts'
+import {maskUrls} from '../base/secrets.ts'
+import {Flags, type Given, mayBeEmpty, override, repeatable, text} from '../flags/flags.ts'
 import type {OperatorClaims} from './claims.ts'
 
 export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead of ***'})

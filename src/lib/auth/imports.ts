@@ -1,13 +1,13 @@
-import {CliError, ExitCode, UsageError} from '../errors.ts'
-import {Flags, filterFlag, type Given} from '../flags.ts'
+import {CliError, ExitCode, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {Flags, filterFlag, type Given} from '../flags/flags.ts'
 import {checkSubject, covers, overlap} from '../message/subject.ts'
 import {type Row, renderRecord} from '../output/record.ts'
-import {quote} from '../secrets.ts'
 import type {ActivationClaims, Export, Import} from './claims.ts'
 import {kindName, localSubject} from './exports.ts'
 import {readJwt, signJwt} from './jwt.ts'
 import {kindOfKey} from './nkeys.ts'
-import {type Account, listAccounts, ignoreBroken, findPlainSigner} from './store.ts'
+import {type Account, findPlainSigner, ignoreBroken, listAccounts} from './store.ts'
 
 export const importFlags = {
   local: filterFlag('SUBJECT', 'Subject in the importing account (default: the same)'),

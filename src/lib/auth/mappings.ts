@@ -1,10 +1,10 @@
-import {NotFoundError, UsageError} from '../errors.ts'
-import {Args} from '../flags.ts'
+import {NotFoundError, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {Args} from '../flags/flags.ts'
 import {subjectMapping} from '../message/subject-mapping.ts'
 import {askText} from '../output/ask.ts'
 import {number} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
-import {quote} from '../secrets.ts'
 import type {Mapping, Mappings} from './claims.ts'
 
 const SOURCE = 'Subject that messages are published to'
@@ -16,7 +16,7 @@ const FIELDS = ['subject', 'weight', 'cluster']
 
 /** Reads mappings from YAML or JSON: a list of targets for each source. @param file its name in errors */
 export async function parseMappings(text: string, file: string): Promise<Mappings> {
-  const {YamlDocument} = await import('../yaml.ts')
+  const {YamlDocument} = await import('../formats/yaml.ts')
   const document = new YamlDocument(text, file, `give a list of targets for each source subject: orders: ${EXAMPLE}`)
   const mappings: Mappings = {}
   for (const source of document.entries(document.root, 'a file of mappings').values())

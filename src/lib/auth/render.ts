@@ -1,20 +1,20 @@
+import {MASK} from '../base/secrets.ts'
 import {dateTime} from '../output/human.ts'
 import {type Row, renderRecord, type Section} from '../output/record.ts'
-import {MASK} from '../secrets.ts'
 import {hasJetStream, limitSections} from './account-limits.ts'
 import type {AccountClaims, Claims, Export, Import, Role, Seconds} from './claims.ts'
 import {getSeed} from './nkeys.ts'
 import {isSystem} from './select.ts'
 import {
   type Account,
-  listAccounts,
   findKey,
+  findUserRole,
   ignoreBroken,
   isRevoked,
-  type Operator,
-  findUserRole,
-  type User,
+  listAccounts,
   listUsers,
+  type Operator,
+  type User,
 } from './store.ts'
 import {permissionSections} from './user-limits.ts'
 

@@ -1,15 +1,15 @@
 import {join} from 'node:path'
-import {NotFoundError, UsageError} from '../errors.ts'
-import {readIfExists, writeOwnFile} from '../files.ts'
-import {Args, text} from '../flags.ts'
+import {NotFoundError, UsageError} from '../base/errors.ts'
+import {parseJson, toJson} from '../base/json.ts'
+import {quote} from '../base/secrets.ts'
+import {Args, text} from '../flags/flags.ts'
 import {isObject} from '../jetstream/api.ts'
-import {parseJson, toJson} from '../json.ts'
+import {readIfExists, writeOwnFile} from '../os/files.ts'
+import {configFolder} from '../os/platform.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
-import {configFolder} from '../platform.ts'
-import {quote} from '../secrets.ts'
 import type {Role} from './claims.ts'
-import {type Account, listAccounts, type Operator, operators, type User, listUsers} from './store.ts'
+import {type Account, listAccounts, listUsers, type Operator, operators, type User} from './store.ts'
 
 export const operatorFlag = text('OPERATOR', 'Operator of the account (default: the selected one, or the only one)')
 export const operatorArg = Args.string({description: 'Operator (default: the selected one, or the only one)'})

@@ -1,4 +1,4 @@
-import {CliError} from '../errors.ts'
+import {CliError} from '../base/errors.ts'
 import {isSystem} from './select.ts'
 import {type Account, isTrusted, type Operator} from './store.ts'
 

@@ -1,10 +1,10 @@
 import {existsSync, readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError} from '../errors.ts'
-import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../files.ts'
-import {largest} from '../integers.ts'
-import {dataHome} from '../platform.ts'
+import {CliError} from '../base/errors.ts'
+import {largest} from '../base/integers.ts'
+import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../os/files.ts'
+import {dataHome} from '../os/platform.ts'
 import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from './claims.ts'
 import {readJwt} from './jwt.ts'
 import {extractKey, getSeed} from './nkeys.ts'
@@ -179,4 +179,6 @@ export const isRevoked = ({claims, account}: Checked) => revokedUntil(account.cl
 
 /** Whether a user is a bearer user although the account does not allow it. */
 export const isBearerRefused = (user: Checked): boolean =>
-  Boolean((findUserRole(user)?.template ?? user.claims.nats).bearer_token && user.account.claims.nats.limits?.disallow_bearer)
+  Boolean(
+    (findUserRole(user)?.template ?? user.claims.nats).bearer_token && user.account.claims.nats.limits?.disallow_bearer,
+  )

@@ -1,9 +1,9 @@
 import {isIP} from 'node:net'
-import {UsageError} from '../errors.ts'
-import {Flags, filterFlag, type Given, limit, repeatable, sizeLimit} from '../flags.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {Flags, filterFlag, type Given, limit, repeatable, sizeLimit} from '../flags/flags.ts'
 import {checkSubject} from '../message/subject.ts'
 import type {Row, Section} from '../output/record.ts'
-import {quote} from '../secrets.ts'
 import {shownLimit} from './account-limits.ts'
 import type {Role, Rules, UserLimits} from './claims.ts'
 

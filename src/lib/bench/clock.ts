@@ -1,4 +1,4 @@
-import {MAX_TIMER_MS} from '../timer.ts'
+import {MAX_TIMER_MS} from '../base/timer.ts'
 
 /** The difference between performance.now(), which starts with the thread, and the clock of the machine. */
 function offsetToMachine(): number {

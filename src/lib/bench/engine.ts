@@ -1,28 +1,28 @@
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
+import type {CliError} from '../base/errors.ts'
+import {largest} from '../base/integers.ts'
 import type {Settings} from '../connection/settings.ts'
-import type {CliError} from '../errors.ts'
-import {largest} from '../integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {goDuration} from '../output/human.ts'
 import type {Agents} from './agent/agents.ts'
+import {type ClientGroup, type GroupEvents, type GroupOptions, LocalGroup, prepareAll} from './client-group.ts'
 import {clock, sleep} from './clock.ts'
-import {prepareAll, type ClientGroup, type GroupEvents, type GroupOptions, LocalGroup} from './crew.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
 import {type AgentFacts, type BenchmarkResult, describeEnvironment, type Run, serverFacts} from './result.ts'
-import {getRunDuration, getMeasuredClients, assignRoles} from './shares.ts'
+import {assignRoles, getMeasuredClients, getRunDuration} from './shares.ts'
 import {sharedCounters} from './tally.ts'
 import {startHere} from './threads.ts'
 import {
-  type EarlyEnd,
-  isIncomplete,
-  missingMessages,
   combineRun,
+  type EarlyEnd,
+  findFailure,
+  isIncomplete,
+  listWarnings,
+  missingMessages,
   spread,
   sum,
   TimelineRecorder,
-  findFailure,
-  listWarnings,
 } from './totals.ts'
 import type {WorkloadSetup} from './workload/workload.ts'
 

@@ -1,6 +1,7 @@
 import type {Interfaces} from '@oclif/core'
-import {UsageError} from '../errors.ts'
-import {readNamedBytes} from '../files.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {parseBytes, parseCount, parseDecimal} from '../base/units.ts'
 import {
   Args,
   bytes,
@@ -15,9 +16,8 @@ import {
   text,
   valueFlag,
   withFallbacks,
-} from '../flags.ts'
-import {quote} from '../secrets.ts'
-import {parseBytes, parseCount, parseDecimal} from '../units.ts'
+} from '../flags/flags.ts'
+import {readNamedBytes} from '../os/files.ts'
 import {MAX_SUBJECTS} from './subjects.ts'
 
 /** The maximum of `--clients` and `--subscribers`. */

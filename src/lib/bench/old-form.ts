@@ -1,8 +1,8 @@
+import {UsageError} from '../base/errors.ts'
+import {type FlagShape, flagTable, flagWord, nearest, shownFlag} from '../base/flag-words.ts'
+import {quote} from '../base/secrets.ts'
+import {parseBytes} from '../base/units.ts'
 import {shellWord} from '../connection/context/context.ts'
-import {UsageError} from '../errors.ts'
-import {type FlagShape, flagTable, flagWord, nearest, shownFlag} from '../flag-words.ts'
-import {quote} from '../secrets.ts'
-import {parseBytes} from '../units.ts'
 import type {BenchKindName} from './kinds/index.ts'
 import {STAMP_BYTES} from './plan.ts'
 
@@ -103,7 +103,11 @@ export type OldFormTranslation = {argv: string[]; notes: string[]}
  * @param words the command line after `bench`
  * @throws UsageError for flags that are no longer supported, with an alternative
  */
-export function translateOldForm(leading: string[], words: string[], globals: Record<string, FlagShape>): OldFormTranslation {
+export function translateOldForm(
+  leading: string[],
+  words: string[],
+  globals: Record<string, FlagShape>,
+): OldFormTranslation {
   const {given, subject, passed} = readOldForm(words, globals)
   if (given.has('retries'))
     throw new UsageError('--retries is no longer supported', 'omit it: temporary failures are always retried')

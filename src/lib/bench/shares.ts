@@ -1,5 +1,5 @@
-import {type BenchmarkPlan, type BenchKindName, kinds} from './kinds/index.ts'
-import type {GroupMember, ClientRole, Share} from './plan.ts'
+import {type BenchKindName, type BenchmarkPlan, kinds} from './kinds/index.ts'
+import type {ClientRole, GroupMember, Share} from './plan.ts'
 
 /** The role of each client, by its number. Clients that split the messages get at least one message each. */
 export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
@@ -13,7 +13,12 @@ export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
 export const getMeasuredClients = (kind: BenchKindName) => kinds[kind].subscribers ?? kinds[kind].clients
 
 /** The number of messages that the measured clients handle in a run, if it is known. */
-export function countExpectedMessages({kind, messages, clients, subscribers = clients}: BenchmarkPlan): number | undefined {
+export function countExpectedMessages({
+  kind,
+  messages,
+  clients,
+  subscribers = clients,
+}: BenchmarkPlan): number | undefined {
   return messages && messages * (getMeasuredClients(kind).share === 'each' ? subscribers : 1)
 }
 
@@ -37,7 +42,12 @@ export const getRunDuration = ({warmup, duration}: BenchmarkPlan, number: number
   number < 0 ? warmup : duration
 
 /** The number of messages in the pool that `members` share: all clients, or those of one machine. */
-export function countPoolMessages({messages}: BenchmarkPlan, number: number, members: GroupMember[], all: number): number {
+export function countPoolMessages(
+  {messages}: BenchmarkPlan,
+  number: number,
+  members: GroupMember[],
+  all: number,
+): number {
   if (messages === undefined || number < 0) return Infinity
   const part = ({client}: GroupMember) => Math.floor(messages / all) + (client < messages % all ? 1 : 0)
   return members.reduce((sum, member) => sum + part(member), 0)

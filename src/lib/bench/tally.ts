@@ -1,6 +1,6 @@
 import {build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type Histogram} from 'hdr-histogram-js'
-import {type Described, describeError} from '../errors.ts'
-import {largest, smallest} from '../integers.ts'
+import {type Described, describeError} from '../base/errors.ts'
+import {largest, smallest} from '../base/integers.ts'
 import type {GroupMember} from './plan.ts'
 
 /** Maximum number of different error messages; others are counted together. */

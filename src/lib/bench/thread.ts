@@ -1,7 +1,7 @@
 // The code of a worker thread of a benchmark: a crew that the main thread controls with messages (threads.ts).
 import {parentPort, workerData} from 'node:worker_threads'
-import {describeError} from '../errors.ts'
-import {type CrewMessage, type GroupOptions, LocalGroup, sendEvents} from './crew.ts'
+import {describeError} from '../base/errors.ts'
+import {type CrewMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
 import type {RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 

@@ -1,8 +1,16 @@
 import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
+import {
+  type ClientGroup,
+  type GroupEvents,
+  type GroupOptions,
+  type GroupReport,
+  LocalGroup,
+  RemoteGroup,
+  startAll,
+} from './client-group.ts'
 import {sleep} from './clock.ts'
-import {type ClientGroup, type GroupEvents, type GroupOptions, type GroupReport, LocalGroup, RemoteGroup, startAll} from './crew.ts'
 import type {BenchmarkSettings, RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 import type {ThreadOrder} from './thread.ts'

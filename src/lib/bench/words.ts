@@ -22,6 +22,6 @@ export function toAgentWords(kind: BenchKindName, given: GivenFlag[]): string[] 
 
 /** Parses the words that `toAgentWords` returned, like a command line. @throws UsageError */
 export async function readWords(kind: BenchKindName, words: string[]): Promise<BenchOptions> {
-  const {parseWords} = await import('../parse-words.ts')
+  const {parseWords} = await import('../flags/parse-words.ts')
   return parseWords(`bench ${kind}`, words, {flags: flagsForAgents(kind), args: kinds[kind].args})
 }

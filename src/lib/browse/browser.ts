@@ -1,11 +1,11 @@
-import {describeError} from '../errors.ts'
-import {join, type Styles, styled, type Text} from '../output/gate.ts'
+import {describeError} from '../base/errors.ts'
+import {join, type Styles, styled, type Text} from '../output/sanitize.ts'
 import {columns, rows} from '../output/terminal.ts'
 import {cut, pad, textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
 import {contextList} from './contexts.ts'
 import {TextView} from './text.ts'
-import {getScrollDistance, KEYS, type BrowsePage, type Prompt, createPage, type Size, type View} from './view.ts'
+import {type BrowsePage, createPage, getScrollDistance, KEYS, type Prompt, type Size, type View} from './view.ts'
 
 /** The context or server whose data is shown. */
 export type BrowseTarget = {
@@ -306,7 +306,11 @@ export class Browser {
   }
 }
 
-const opened = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage => ({...page, tab, view: page.tabs[tab]!()})
+const opened = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage => ({
+  ...page,
+  tab,
+  view: page.tabs[tab]!(),
+})
 
 /** All keys, with what they do for the selected item. */
 function helpPage({prompts, keys, actions}: View): BrowsePage {

@@ -1,7 +1,7 @@
+import {maskUrls} from '../base/secrets.ts'
 import {READ_ONLY} from '../connection/context/context.ts'
 import {contextNames, findContext, listContexts} from '../connection/context/store.ts'
 import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
-import {maskUrls} from '../secrets.ts'
 import {formatAddress} from '../wire/server.ts'
 import {completeList, ListView} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'

@@ -1,4 +1,4 @@
-import type {Decoder} from '../bodies/decoder.ts'
+import type {Decoder} from '../codecs/decoder.ts'
 import {shellWord} from '../connection/context/context.ts'
 import {type Letter, readLetters} from '../dead-letters/letters.ts'
 import {readMessages} from '../dead-letters/messages.ts'
@@ -9,7 +9,7 @@ import {readStore} from '../jetstream/dead-letter-streams.ts'
 import {localTime, number} from '../output/human.ts'
 import {completeList, type ListSource} from './list.ts'
 import {MessageView} from './messages.ts'
-import {type KeyAction, createPage} from './view.ts'
+import {createPage, type KeyAction} from './view.ts'
 
 const warn = () => {}
 
@@ -46,7 +46,10 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
         ],
         actions,
         open: () =>
-          createPage(`${stream} ${sequence}`, () => new MessageView(api, decoder, stream, {next: async () => sequence})),
+          createPage(
+            `${stream} ${sequence}`,
+            () => new MessageView(api, decoder, stream, {next: async () => sequence}),
+          ),
       }
     },
   })

@@ -1,11 +1,19 @@
-import {compareIntegers, type Integer} from '../integers.ts'
+import {compareIntegers, type Integer} from '../base/integers.ts'
 import {isPattern} from '../kv/entry.ts'
 import {covers} from '../message/subject.ts'
-import type {Styles, Text} from '../output/gate.ts'
 import {number} from '../output/human.ts'
 import {type ListLayout, renderList} from '../output/list.ts'
+import type {Styles, Text} from '../output/sanitize.ts'
 import type {Cell} from '../output/table.ts'
-import {type KeyAction, getScrollDistance, type BrowsePage, type RowProblem, type Prompt, type Size, type View} from './view.ts'
+import {
+  type BrowsePage,
+  getScrollDistance,
+  type KeyAction,
+  type Prompt,
+  type RowProblem,
+  type Size,
+  type View,
+} from './view.ts'
 
 export type Item = {
   /** Identifies the item when the list changes. */

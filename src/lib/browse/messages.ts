@@ -1,22 +1,31 @@
-import type {Decoder} from '../bodies/decoder.ts'
-import {NotFoundError} from '../errors.ts'
-import {type Integer, minus, plus} from '../integers.ts'
+import {NotFoundError} from '../base/errors.ts'
+import {type Integer, minus, plus} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
+import type {Decoder} from '../codecs/decoder.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
 import {startOfLast} from '../jetstream/read/last.ts'
 import {type Position, parsePosition} from '../jetstream/read/position.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import {type SequenceRange, streamState} from '../jetstream/read/start.ts'
-import {toJson} from '../json.ts'
 import {checkSubject} from '../message/subject.ts'
-import type {Styles, Text} from '../output/gate.ts'
 import {bytes, dateTime, number} from '../output/human.ts'
 import {renderList} from '../output/list.ts'
+import type {Styles, Text} from '../output/sanitize.ts'
 import {compileMatcher} from '../stream/grep.ts'
 import {renderItem, toStored} from '../stream/messages.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {readable, TextView} from './text.ts'
-import {type KeyAction, getScrollDistance, formatCommandLine, type BrowsePage, type Prompt, createPage, type Size, type View} from './view.ts'
+import {
+  type BrowsePage,
+  createPage,
+  formatCommandLine,
+  getScrollDistance,
+  type KeyAction,
+  type Prompt,
+  type Size,
+  type View,
+} from './view.ts'
 
 /** Characters of a body in the list. */
 const PREVIEW = 200

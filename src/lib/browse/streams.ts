@@ -1,10 +1,10 @@
-import type {Decoder} from '../bodies/decoder.ts'
-import {forEachConcurrently} from '../concurrent.ts'
+import {forEachConcurrently} from '../base/concurrent.ts'
+import {CliError, describeError} from '../base/errors.ts'
+import {greatest, growth, type Integer, plus} from '../base/integers.ts'
+import type {Decoder} from '../codecs/decoder.ts'
 import {renderConsumerInfo} from '../consumer/info.ts'
 import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
 import {createLintSetup} from '../diagnosis/lint/setup.ts'
-import {CliError, describeError} from '../errors.ts'
-import {greatest, growth, type Integer, plus} from '../integers.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
 import type {ClusterInfo} from '../jetstream/cluster-info.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
@@ -18,10 +18,19 @@ import {number, bytes as size} from '../output/human.ts'
 import {sparkline} from '../output/progress.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {letterList} from './dead-letters.ts'
-import {byProblem, completeList, type Item, ListView, matches, type SortOrders, type ListSource, sortBy} from './list.ts'
+import {
+  byProblem,
+  completeList,
+  type Item,
+  type ListSource,
+  ListView,
+  matches,
+  type SortOrders,
+  sortBy,
+} from './list.ts'
 import {MessageView} from './messages.ts'
 import {TextView} from './text.ts'
-import {type KeyAction, formatCommandLine, type BrowsePage, type RowProblem, createPage, problemCell} from './view.ts'
+import {type BrowsePage, createPage, formatCommandLine, type KeyAction, problemCell, type RowProblem} from './view.ts'
 
 /** How long (ms) information about a stream is reused, so that scrolling only reads the streams that become visible. */
 const RECENT_MS = 1000

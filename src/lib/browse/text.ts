@@ -1,11 +1,11 @@
 import {isUtf8} from 'node:buffer'
+import {toJson} from '../base/json.ts'
 import {tryJson} from '../jetstream/api.ts'
-import {toJson} from '../json.ts'
-import {pass, type Text} from '../output/gate.ts'
 import {bytes, number} from '../output/human.ts'
+import {pass, type Text} from '../output/sanitize.ts'
 import {textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
-import {type KeyAction, getScrollDistance, type Size, type View} from './view.ts'
+import {getScrollDistance, type KeyAction, type Size, type View} from './view.ts'
 
 /** A text of any length. */
 export class TextView implements View {

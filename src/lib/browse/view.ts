@@ -1,6 +1,6 @@
 import {shellWord} from '../connection/context/context.ts'
 import type {Severity} from '../output/findings.ts'
-import type {Styles, Text} from '../output/gate.ts'
+import type {Styles, Text} from '../output/sanitize.ts'
 
 /** Columns and lines of the part of the window that a view fills. */
 export type Size = {width: number; height: number}

@@ -1,6 +1,6 @@
 import type {Server} from '../wire/server.ts'
 import {findSystemLogin} from './exec-login.ts'
-import {type Setting, type Settings, describeSource} from './settings.ts'
+import {describeSource, type Setting, type Settings} from './settings.ts'
 
 const LABELS = {creds: 'credentials file', nsc: 'credentials of nsc', nkey: 'nkey', jwt: 'JWT'}
 
@@ -70,7 +70,9 @@ export function chooseLogin(settings: Settings, server: Server): Login {
     if (!setting) continue
     if (pair) login.unused.push(`${describeSource(setting, kind)}: user and password take precedence`)
     else if (login.key)
-      login.unused.push(`${describeSource(setting, kind)}: ${describeSource(login.key.setting, login.key.kind)} takes precedence`)
+      login.unused.push(
+        `${describeSource(setting, kind)}: ${describeSource(login.key.setting, login.key.kind)} takes precedence`,
+      )
     else {
       login.key = {kind, setting}
       login.sent.push(`${LABELS[kind]} (${describeSource(setting, kind)})`)

@@ -1,9 +1,9 @@
 import {type Authenticator, jwtAuthenticator, nkeyAuthenticator, nkeys} from '@nats-io/nats-core'
-import {CliError, ExitCode, UsageError} from '../errors.ts'
-import {MASK} from '../secrets.ts'
+import {CliError, ExitCode, UsageError} from '../base/errors.ts'
+import {MASK} from '../base/secrets.ts'
 import type {Login} from './auth.ts'
 import {opener, shownLocation} from './location.ts'
-import {type Setting, type SettingName, type Settings, describeSource} from './settings.ts'
+import {describeSource, type Setting, type SettingName, type Settings} from './settings.ts'
 
 const encode = (text: string) => new TextEncoder().encode(text)
 const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/
@@ -19,7 +19,10 @@ const SIGNATURE_LENGTH = 86
 export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Promise<Authenticator | undefined> {
   if (!key) {
     if (!seed || givenJwt) return undefined
-    throw new UsageError(`${describeSource(seed, 'seed')} needs a JWT`, 'give --jwt as well, or --nkey FILE for a seed alone')
+    throw new UsageError(
+      `${describeSource(seed, 'seed')} needs a JWT`,
+      'give --jwt as well, or --nkey FILE for a seed alone',
+    )
   }
   const {kind, setting} = key
   if (kind === 'jwt') {
@@ -87,7 +90,10 @@ function findSeed(text: string, setting: Setting, name: SettingName): string {
 
 function broken(setting: Setting, name: SettingName, problem: string): never {
   const place = shownLocation(setting.value, name === 'jwt' || name === 'seed')
-  throw new UsageError(`${describeSource(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`, HINTS[name])
+  throw new UsageError(
+    `${describeSource(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`,
+    HINTS[name],
+  )
 }
 
 const CREDENTIALS = 'a credentials file contains the JWT and the nkey seed of a user'

@@ -1,12 +1,12 @@
+import {MASK, maskUrls} from '../base/secrets.ts'
 import {bytes, duration, goDuration} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'
-import {MASK, maskUrls} from '../secrets.ts'
 import {formatUrl} from '../wire/server.ts'
 import {chooseLogin} from './auth.ts'
 import {shownLocation} from './location.ts'
 import type {Probe, ProbeStep} from './probe.ts'
 import {formatMaskedUrl} from './servers.ts'
-import {type Setting, type SettingName, type Settings, type SettingSource, describeSource} from './settings.ts'
+import {describeSource, type Setting, type SettingName, type SettingSource, type Settings} from './settings.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
 export type ShownSetting = {setting: SettingName; value: string | boolean | null; source: SettingSource | null}

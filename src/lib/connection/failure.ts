@@ -1,11 +1,11 @@
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {goDuration} from '../output/human.ts'
-import {quote} from '../secrets.ts'
 import {ServerFault} from '../wire/fault.ts'
-import {isWebSocket, type Server, type ConnectStage, formatUrl} from '../wire/server.ts'
+import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
 import type {Login} from './auth.ts'
-import {type Settings, describeSource} from './settings.ts'
+import {describeSource, type Settings} from './settings.ts'
 
 export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
 
@@ -129,7 +129,8 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
   const {tlscert, tlsca} = settings
   const ca = tlsca && describeSource(tlsca, 'tlsca')
   if (error instanceof NoTlsOffered) {
-    const requiredBy = ca ?? (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
+    const requiredBy =
+      ca ?? (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
     return [
       'the server does not support TLS',
       `${requiredBy} requires TLS; omit it only if an unencrypted connection is safe`,

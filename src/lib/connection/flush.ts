@@ -1,5 +1,5 @@
 import type {NatsConnection, PermissionViolationError} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {goDuration} from '../output/human.ts'
 
 /** Waits until the server has processed all sent data. Also fails if the server refused a publication. */

@@ -1,10 +1,10 @@
 import {fileURLToPath} from 'node:url'
-import {decodeText} from '../decode-text.ts'
-import {CliError, UsageError} from '../errors.ts'
-import {readWhole} from '../files.ts'
-import {homeFolder} from '../platform.ts'
-import {cut, MASK, mayBeSecret} from '../secrets.ts'
-import {type Setting, type SettingName, type Settings, describeSource} from './settings.ts'
+import {decodeText} from '../base/decode-text.ts'
+import {CliError, UsageError} from '../base/errors.ts'
+import {cut, MASK, mayBeSecret} from '../base/secrets.ts'
+import {readWhole} from '../os/files.ts'
+import {homeFolder} from '../os/platform.ts'
+import {describeSource, type Setting, type SettingName, type Settings} from './settings.ts'
 
 /** The path of a location with `~`, `file://`, or environment variables, like in the Go client. */
 export function filePath(location: string): string {

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {isConnected, removeSubscriptions, listSockets} from '../wire/internals.ts'
+import {isConnected, listSockets, removeSubscriptions} from '../wire/internals.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
 import type {Settings} from './settings.ts'
 

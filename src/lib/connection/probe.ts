@@ -1,11 +1,11 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode} from '../errors.ts'
+import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {bytes} from '../output/human.ts'
 import {Client} from '../wire/client.ts'
 
-import {type Server, type ConnectStage, type StageResult, formatUrl} from '../wire/server.ts'
+import {type ConnectStage, formatUrl, type Server, type StageResult} from '../wire/server.ts'
 import {closeConnection, explain, type Prepared, prepare} from './connect.ts'
-import {connectionError, type ConnectionFailure} from './failure.ts'
+import {type ConnectionFailure, connectionError} from './failure.ts'
 import type {Settings} from './settings.ts'
 
 export type ProbeStep = {
@@ -108,7 +108,10 @@ type Account = {
   error?: {description?: string}
 }
 
-async function askJetStream(connection: NatsConnection, settings: Settings): Promise<Pick<ProbeStep, 'status' | 'detail'>> {
+async function askJetStream(
+  connection: NatsConnection,
+  settings: Settings,
+): Promise<Pick<ProbeStep, 'status' | 'detail'>> {
   const {'js-api-prefix': given, 'js-domain': domain, timeout} = settings
   const prefix = given?.value ?? (domain ? `$JS.${domain.value}.API` : '$JS.API')
   const absent = (reason: string) => {

@@ -1,5 +1,5 @@
 import {execFile} from 'node:child_process'
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 
 /** Runs a program that stores credentials. @param where the setting in errors */
 export function runProgram(where: string, program: string, args: string[], hint: string): Promise<string> {

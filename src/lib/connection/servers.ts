@@ -1,7 +1,7 @@
 import {isIPv6} from 'node:net'
-import {UsageError} from '../errors.ts'
-import {MASK, maskUrls, quote} from '../secrets.ts'
-import {isWebSocket, type Server, formatUrl} from '../wire/server.ts'
+import {UsageError} from '../base/errors.ts'
+import {MASK, maskUrls, quote} from '../base/secrets.ts'
+import {formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 

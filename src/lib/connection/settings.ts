@@ -1,7 +1,7 @@
-import {UsageError} from '../errors.ts'
-import {maskUrls, quote} from '../secrets.ts'
-import {MAX_TIMER_MS} from '../timer.ts'
-import {parseDuration} from '../units.ts'
+import {UsageError} from '../base/errors.ts'
+import {maskUrls, quote} from '../base/secrets.ts'
+import {MAX_TIMER_MS} from '../base/timer.ts'
+import {parseDuration} from '../base/units.ts'
 import type {Server, SocksProxy} from '../wire/server.ts'
 import {parseServers} from './servers.ts'
 
@@ -175,7 +175,10 @@ function tlsFirst({tlsfirst: flag}: GivenFlags, context?: NamedContext): Setting
 }
 
 /** The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow changes. */
-function findReadOnly({NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv, context?: NamedContext): SettingSource | undefined {
+function findReadOnly(
+  {NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv,
+  context?: NamedContext,
+): SettingSource | undefined {
   if (!/^(|0|false|no|off)$/i.test(value)) return {from: 'environment', name: 'NATS_READ_ONLY'}
   return context?.context.read_only === true ? {from: 'context', name: context.name} : undefined
 }

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {formatAddress} from '../wire/server.ts'
 import {shellWord} from './context/context.ts'
 import type {SavedContext} from './context/store.ts'

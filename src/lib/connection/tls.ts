@@ -1,16 +1,17 @@
 import type {SecureContextOptions} from 'node:tls'
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
 import type {Tls} from '../wire/server.ts'
 import {readSystemAuthorities} from './authorities.ts'
 import {embedded, readLocation, shownLocation} from './location.ts'
-import {type Setting, type Settings, describeSource} from './settings.ts'
+import {describeSource, type Setting, type Settings} from './settings.ts'
 
 type File = 'tlsca' | 'tlscert' | 'tlskey'
 
 export async function loadTls(settings: Settings): Promise<Tls> {
   const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
   const required = Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
-  if (tlscert && !tlskey) throw new UsageError(`${describeSource(tlscert, 'tlscert')} needs its key`, 'give --tlskey as well')
+  if (tlscert && !tlskey)
+    throw new UsageError(`${describeSource(tlscert, 'tlscert')} needs its key`, 'give --tlskey as well')
   if (tlskey && !tlscert)
     throw new UsageError(`${describeSource(tlskey, 'tlskey')} needs its certificate`, 'give --tlscert as well')
 

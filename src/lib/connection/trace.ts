@@ -1,4 +1,4 @@
-import {MASK, maskSecrets} from '../secrets.ts'
+import {MASK, maskSecrets} from '../base/secrets.ts'
 import type {Traffic} from '../wire/connection.ts'
 import {parseProxy, type Settings} from './settings.ts'
 

@@ -1,5 +1,5 @@
 import type {NatsConnection, PermissionViolationError, QueuedIterator, Status} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '../errors.ts'
+import {CliError, ExitCode, failure} from '../base/errors.ts'
 
 export type LifeEvents = {
   /** Disconnected; nats.js reconnects. */

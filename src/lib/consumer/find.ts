@@ -1,7 +1,7 @@
 import {Condition} from '../expression/condition.ts'
 import {loadServerFields} from '../expression/server-types.ts'
 import {ANY, objectType} from '../expression/types.ts'
-import {count, duration, Flags, type Given, text} from '../flags.ts'
+import {count, duration, Flags, type Given, text} from '../flags/flags.ts'
 import {listPeers} from '../jetstream/cluster-info.ts'
 import {type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
 import {Criteria} from '../jetstream/pick.ts'

@@ -1,6 +1,7 @@
-import {describeError, UsageError} from '../errors.ts'
-import {count, Flags, type Given} from '../flags.ts'
-import {plus} from '../integers.ts'
+import {describeError, UsageError} from '../base/errors.ts'
+import {plus} from '../base/integers.ts'
+import {count, Flags, type Given} from '../flags/flags.ts'
+import {rank, sortFlag} from '../flags/rank.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
 import {
@@ -15,7 +16,6 @@ import {isSystemStream} from '../jetstream/name.ts'
 import {describeMissing} from '../jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {isTime, serverClock} from '../output/human.ts'
-import {rank, sortFlag} from '../rank.ts'
 
 const SORTS = {name: 'name', lag: 'lag', pending: 'pending', 'ack-pending': 'unacknowledged', idle: 'idle'} as const
 

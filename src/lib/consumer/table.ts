@@ -1,11 +1,11 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {peerNames} from '../jetstream/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../jetstream/config/metadata.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
 import {type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
 import {renderCsv} from '../output/csv.ts'
-import type {Span} from '../output/gate.ts'
 import {age, duration, goDuration, localTime, number, serverClock} from '../output/human.ts'
+import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 import {words} from './info.ts'
 

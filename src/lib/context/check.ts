@@ -1,6 +1,6 @@
-import {parseDecode} from '../bodies/kind.ts'
+import {CliError, describeError, ExitCode} from '../base/errors.ts'
+import {parseDecode} from '../codecs/kind.ts'
 import {contextPath, readContext, type SavedContext} from '../connection/context/store.ts'
-import {CliError, describeError, ExitCode} from '../errors.ts'
 import {missingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 

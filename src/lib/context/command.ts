@@ -1,6 +1,8 @@
 import {resolve} from 'node:path'
-import {parseDecode} from '../bodies/kind.ts'
-import {resolveSchemaFlag} from '../bodies/schema-flag.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {parseDecode} from '../codecs/kind.ts'
+import {resolveSchemaFlag} from '../codecs/schema-flag.ts'
 import {NatsCommand} from '../command.ts'
 import {type Context, emptyContext} from '../connection/context/context.ts'
 import {
@@ -14,12 +16,10 @@ import {
 } from '../connection/context/store.ts'
 import {parseServers} from '../connection/servers.ts'
 import {textSettings} from '../connection/settings.ts'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
-import {Flags, mayBeEmpty} from '../flags.ts'
+import {Flags, mayBeEmpty} from '../flags/flags.ts'
 import type {SchemaFlags} from '../message/encoding.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
-import {quote} from '../secrets.ts'
 import {tryConnection} from './check.ts'
 import {embedFiles} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
@@ -102,7 +102,7 @@ export abstract class ContextCommand extends NatsCommand {
 async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
   const schema = flags.schema?.filter(Boolean).map(resolveSchemaFlag)
   const importPaths = flags['import-path']?.filter(Boolean).map((path) => resolve(path))
-  if (schema?.length) await (await import('../bodies/schemas.ts')).Schemas.open({schema, importPaths})
+  if (schema?.length) await (await import('../codecs/schemas.ts')).Schemas.open({schema, importPaths})
   return {schema, 'import-path': importPaths}
 }
 

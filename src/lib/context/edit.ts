@@ -1,12 +1,12 @@
 import {isMap, isScalar, LineCounter, type Scalar, stringify} from 'yaml'
-import {parseDecode} from '../bodies/kind.ts'
+import {CliError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {parseDecode} from '../codecs/kind.ts'
 import {type Context, contextKeys, emptyContext} from '../connection/context/context.ts'
 import {readContext, updateContext} from '../connection/context/store.ts'
 import {parseServers} from '../connection/servers.ts'
-import {CliError} from '../errors.ts'
+import {parseYaml} from '../formats/yaml.ts'
 import {editText} from '../output/programs.ts'
-import {quote} from '../secrets.ts'
-import {parseYaml} from '../yaml.ts'
 
 /** Opens a context in the editor. Only changed settings are written, to keep changes of other processes. */
 export async function editContext(name: string, warn: (text: string) => void) {

@@ -1,8 +1,8 @@
 import {accessSync, constants, statSync} from 'node:fs'
+import {UsageError} from '../base/errors.ts'
+import {MASK} from '../base/secrets.ts'
 import type {Context} from '../connection/context/context.ts'
 import {describeReadError, filePath, NOT_A_FILE, readLocation, shownLocation} from '../connection/location.ts'
-import {UsageError} from '../errors.ts'
-import {MASK} from '../secrets.ts'
 
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
 export type ReferenceKey = (typeof referenceKeys)[number]

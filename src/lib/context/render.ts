@@ -1,8 +1,8 @@
+import {largest} from '../base/integers.ts'
+import {MASK, maskUrls} from '../base/secrets.ts'
 import {type Context, contextKeys} from '../connection/context/context.ts'
 import {displayPath, type SavedContext, selectedContext} from '../connection/context/store.ts'
 import {shownLocation} from '../connection/location.ts'
-import {largest} from '../integers.ts'
-import {MASK, maskUrls} from '../secrets.ts'
 import {checkReference, isReference, mayHoldSecret, type ReferenceKey} from './references.ts'
 
 export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}

@@ -1,6 +1,7 @@
-import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
-import {Args, filterFlag} from '../flags.ts'
-import {type Integer, toInteger} from '../integers.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {type Integer, toInteger} from '../base/integers.ts'
+import {quote} from '../base/secrets.ts'
+import {Args, filterFlag} from '../flags/flags.ts'
 import {isObject, type JetStreamApi, tryJson} from '../jetstream/api.ts'
 import {publishOne} from '../jetstream/publish/one.ts'
 import {getMessage, toMessage} from '../jetstream/read/get.ts'
@@ -10,7 +11,6 @@ import type {HeaderList} from '../message/headers.ts'
 import {checkSubject, refusePartialWildcards} from '../message/subject.ts'
 import {number} from '../output/human.ts'
 import {renderRecord} from '../output/record.ts'
-import {quote} from '../secrets.ts'
 
 /** A counter (ADR-49). Its numbers have no limit. */
 type Counter = {

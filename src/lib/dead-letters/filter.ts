@@ -1,10 +1,10 @@
 import {isUtf8} from 'node:buffer'
-import type {Decoder} from '../bodies/decoder.ts'
-import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../bodies/filter.ts'
+import type {Decoder} from '../codecs/decoder.ts'
+import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '../codecs/filter.ts'
 import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '../expression/types.ts'
 import {checkSubject, matcher} from '../message/subject.ts'
 import type {Letter, Warn} from './letters.ts'
-import {type LetterWithMessage, isStored} from './messages.ts'
+import {isStored, type LetterWithMessage} from './messages.ts'
 
 const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
 

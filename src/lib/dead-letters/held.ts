@@ -1,4 +1,4 @@
-import {CliError} from '../errors.ts'
+import {CliError} from '../base/errors.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from '../jetstream/api.ts'
 import {newStream} from '../jetstream/config/stream-fields.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
@@ -67,7 +67,10 @@ export class HeldMessages {
   }
 
   /** The message of a letter as it was in its stream, and where it is now. */
-  async read(letter: Letter, origin: LetterOrigin): Promise<{message: StreamMessage; place: RemovalTarget} | undefined> {
+  async read(
+    letter: Letter,
+    origin: LetterOrigin,
+  ): Promise<{message: StreamMessage; place: RemovalTarget} | undefined> {
     const subject = this.toSubject(letter)
     this.subjects ??= this.listSubjects()
     if (!(await this.subjects).has(subject)) return undefined

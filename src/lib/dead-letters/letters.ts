@@ -1,5 +1,5 @@
-import {CliError, NotFoundError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError, NotFoundError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import {type JetStreamApi, tryJson} from '../jetstream/api.ts'
 import {deadLetterStreams, readStore} from '../jetstream/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS, findStoreDefect, LIMIT_REACHED} from '../jetstream/dead-letters.ts'

@@ -1,6 +1,6 @@
-import {mapConcurrently} from '../concurrent.ts'
-import {CliError} from '../errors.ts'
-import {compareIntegers, type Integer, minus} from '../integers.ts'
+import {mapConcurrently} from '../base/concurrent.ts'
+import {CliError} from '../base/errors.ts'
+import {compareIntegers, type Integer, minus} from '../base/integers.ts'
 import {isNotFound, type JetStreamApi} from '../jetstream/api.ts'
 import {toReceived} from '../jetstream/read/direct-message.ts'
 import {getMessage} from '../jetstream/read/get.ts'
@@ -42,7 +42,11 @@ export const isStored = (problem: string | undefined): boolean =>
   problem !== GONE && problem !== DELETED && problem !== REPLACED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
-export async function* readMessages(api: JetStreamApi, letters: Letter[], warn: Warn): AsyncGenerator<LetterWithMessage> {
+export async function* readMessages(
+  api: JetStreamApi,
+  letters: Letter[],
+  warn: Warn,
+): AsyncGenerator<LetterWithMessage> {
   if (letters.length === 0) return
   const ours = await findDomain(api)
   const held = new HeldMessages(api, ours)
@@ -69,7 +73,12 @@ async function orProblem<T>(work: () => Promise<T>): Promise<T | string> {
 }
 
 /** @param letters sorted by sequence */
-async function* readStream(origin: LetterOrigin, letters: Letter[], held: HeldMessages, warn: Warn): AsyncGenerator<LetterWithMessage> {
+async function* readStream(
+  origin: LetterOrigin,
+  letters: Letter[],
+  held: HeldMessages,
+  warn: Warn,
+): AsyncGenerator<LetterWithMessage> {
   const bySequence = groupBy(letters, ({sequence}) => sequence)
   const sequences = [...bySequence.keys()]
   let problem: string | undefined
@@ -86,7 +95,12 @@ async function* readStream(origin: LetterOrigin, letters: Letter[], held: HeldMe
   }
 }
 
-async function findMessage(letter: Letter, origin: LetterOrigin, {messages}: Read, held: HeldMessages): Promise<LetterWithMessage> {
+async function findMessage(
+  letter: Letter,
+  origin: LetterOrigin,
+  {messages}: Read,
+  held: HeldMessages,
+): Promise<LetterWithMessage> {
   const message = messages.get(letter.sequence)
   if (message) return matchMessage(letter, origin, message)
   if (origin.config.retention === 'limits') return {letter, problem: GONE}
@@ -97,7 +111,12 @@ async function findMessage(letter: Letter, origin: LetterOrigin, {messages}: Rea
 }
 
 /** A stream that was created again uses the same sequences for other messages. */
-function matchMessage(letter: Letter, origin: LetterOrigin, message: StreamMessage, held?: RemovalTarget): LetterWithMessage {
+function matchMessage(
+  letter: Letter,
+  origin: LetterOrigin,
+  message: StreamMessage,
+  held?: RemovalTarget,
+): LetterWithMessage {
   const givenUp = Date.parse(letter.given_up)
   // Mirrors and restored streams have messages that are older than the stream.
   if (Date.parse(origin.created ?? '') > givenUp) return {letter, problem: message.time > givenUp ? GONE : REPLACED}

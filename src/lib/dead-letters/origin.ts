@@ -1,5 +1,5 @@
-import {CliError} from '../errors.ts'
-import {readDomain, ifPermitted, JetStreamApi} from '../jetstream/api.ts'
+import {CliError} from '../base/errors.ts'
+import {ifPermitted, JetStreamApi, readDomain} from '../jetstream/api.ts'
 import {accountInfo} from '../jetstream/requirements.ts'
 import {type StreamConfig, streamInfo} from '../jetstream/streams.ts'
 import type {Letter} from './letters.ts'

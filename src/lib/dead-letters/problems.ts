@@ -1,7 +1,7 @@
-import {CliError, describeError, ExitCode} from '../errors.ts'
-import {compareIntegers, type Integer, plus} from '../integers.ts'
+import {CliError, describeError, ExitCode} from '../base/errors.ts'
+import {compareIntegers, type Integer, plus} from '../base/integers.ts'
+import {Interrupted} from '../os/signals.ts'
 import {counted, number} from '../output/human.ts'
-import {Interrupted} from '../signals.ts'
 
 /** How often each problem occurred. */
 export function countEach(problems: Iterable<string>): Map<string, number> {

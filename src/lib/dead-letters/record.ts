@@ -1,7 +1,7 @@
+import {isoTime} from '../base/units.ts'
 import {type MessageRecord, toRecord} from '../message/record.ts'
-import {isoTime} from '../units.ts'
 import type {Letter} from './letters.ts'
-import {type LetterWithMessage, isStored} from './messages.ts'
+import {isStored, type LetterWithMessage} from './messages.ts'
 
 /** A dead letter with the facts about its message. */
 export type LetterSummary = Letter & {

@@ -1,6 +1,6 @@
-import {forEachConcurrently} from '../concurrent.ts'
-import {CliError, ExitCode, isDenied} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {forEachConcurrently} from '../base/concurrent.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {deleteMessage} from '../jetstream/loss/requests.ts'
@@ -46,7 +46,10 @@ async function currentInfo(api: JetStreamApi, {config, created}: Pick<StreamInfo
 export type RemovalTarget = {api: JetStreamApi; stream: string; sequence: Integer}
 
 /** Deletes a message. Another command may have deleted it already. */
-export async function removeMessage({api, stream, sequence: seq}: RemovalTarget, announcement: Announcement): Promise<void> {
+export async function removeMessage(
+  {api, stream, sequence: seq}: RemovalTarget,
+  announcement: Announcement,
+): Promise<void> {
   try {
     await deleteMessage(api, stream, {seq, no_erase: true}, announcement)
   } catch (error) {

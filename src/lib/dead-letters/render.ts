@@ -1,5 +1,5 @@
-import type {Span} from '../output/gate.ts'
 import {localTime, number} from '../output/human.ts'
+import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 import type {Letter} from './letters.ts'
 import type {LetterSummary} from './record.ts'

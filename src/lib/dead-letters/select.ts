@@ -1,8 +1,8 @@
-import type {Decoder} from '../bodies/decoder.ts'
-import {decodeFlags} from '../bodies/flags.ts'
-import {NotFoundError, UsageError} from '../errors.ts'
-import {confirmation, duration, Flags, type Given, repeatable, sequenceArg, text} from '../flags.ts'
-import type {Integer} from '../integers.ts'
+import {NotFoundError, UsageError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
+import type {Decoder} from '../codecs/decoder.ts'
+import {decodeFlags} from '../codecs/flags.ts'
+import {confirmation, duration, Flags, type Given, repeatable, sequenceArg, text} from '../flags/flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {checkName} from '../jetstream/name.ts'
 import {nearLimits} from '../jetstream/stream-health.ts'
@@ -10,7 +10,7 @@ import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted} from '../output/human.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters, type Warn} from './letters.ts'
-import {type LetterWithMessage, isStored, readMessages} from './messages.ts'
+import {isStored, type LetterWithMessage, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
 
 /** Filters of all commands that select dead letters. */
@@ -46,7 +46,15 @@ export const idArg = sequenceArg({
 export type LetterSelection = Given<typeof selectionFlags> & {id?: Integer[]}
 
 /** An unset shell variable instead of an ID must not select everything. @throws UsageError without a filter */
-export function needSelection({id, stream, consumer, subject, expression, since, all}: LetterSelection & {all?: boolean}) {
+export function needSelection({
+  id,
+  stream,
+  consumer,
+  subject,
+  expression,
+  since,
+  all,
+}: LetterSelection & {all?: boolean}) {
   if (all || [id, stream, consumer, subject, expression, since].some((filter) => filter !== undefined)) return
   throw new UsageError('no dead letters selected', 'pass their IDs, a filter such as --stream, or --all')
 }

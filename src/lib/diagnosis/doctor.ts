@@ -1,11 +1,11 @@
-import {CliError} from '../errors.ts'
+import {CliError} from '../base/errors.ts'
 import {type Finding, type Note, type Problem, renderFindings, type Severity, worstFirst} from '../output/findings.ts'
-import type {Text} from '../output/gate.ts'
 import {counted, number} from '../output/human.ts'
+import type {Text} from '../output/sanitize.ts'
 import type {Servers} from '../system/servers.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import * as rules from './rules.ts'
-import {readSystem, type System, formatStreamTitle} from './system.ts'
+import {formatStreamTitle, readSystem, type System} from './system.ts'
 
 const DAY_MS = 86_400_000
 

@@ -4,7 +4,7 @@ import type {Problem} from '../output/findings.ts'
 import {bytes, counted, duration} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {describeCertificate, describeSpace, isNear, type ServerFacts, type Space} from './servers.ts'
-import {consumerTitle, type Peer, type RaftGroup, type SystemStream, type System, formatStreamTitle} from './system.ts'
+import {consumerTitle, formatStreamTitle, type Peer, type RaftGroup, type System, type SystemStream} from './system.ts'
 
 // Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint` some.
 

@@ -1,6 +1,6 @@
-import {UsageError} from '../errors.ts'
-import {duration as durationFlag, limit, valueFlag} from '../flags.ts'
-import {type Integer, readInteger} from '../integers.ts'
+import {UsageError} from '../base/errors.ts'
+import {type Integer, readInteger} from '../base/integers.ts'
+import {duration as durationFlag, limit, valueFlag} from '../flags/flags.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {SourceState} from '../jetstream/streams.ts'
 import {counted, duration, number} from '../output/human.ts'
@@ -104,7 +104,12 @@ export function checkFollowers(noun: string, followers: Follower[], limits: {lag
   const lagged = followers.filter(({lag}) => isOver(lag, limits.lag))
   const inactive = followers.filter(({silence}) => isOver(silence, limits.silence))
   const isAllWell = !followers.some(({isOutdated}) => isOutdated)
-  const describe = (wrong: Follower[], how: string, good: string, show: (follower: Follower) => string): CheckStatus[] => {
+  const describe = (
+    wrong: Follower[],
+    how: string,
+    good: string,
+    show: (follower: Follower) => string,
+  ): CheckStatus[] => {
     if (wrong.length > 0) return [demand(false, `${counted(wrong.length, noun)} ${how}: ${shortList(wrong.map(show))}`)]
     return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
   }
@@ -171,7 +176,12 @@ export function timed(text: string, milliseconds: number, limits: CheckLimits): 
 }
 
 /** Measures a duration, given in milliseconds, in seconds. */
-export function seconds(name: string, milliseconds: number, {warn, critical, isLow}: CheckLimits, help: string): Measure {
+export function seconds(
+  name: string,
+  milliseconds: number,
+  {warn, critical, isLow}: CheckLimits,
+  help: string,
+): Measure {
   const toSeconds = (limit: Integer | undefined) => (limit ? Number(limit) / 1000 : undefined)
   const value = Number((milliseconds / 1000).toFixed(9))
   return {name, value, unit: 's', warn: toSeconds(warn), critical: toSeconds(critical), isLow, help}

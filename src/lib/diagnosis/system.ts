@@ -1,5 +1,5 @@
-import {allInOrder} from '../concurrent.ts'
-import {type Integer, readInteger} from '../integers.ts'
+import {allInOrder} from '../base/concurrent.ts'
+import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
 import {type ConsumerInfo, readConsumer} from '../jetstream/consumers.ts'
 import {effectOfLimits} from '../jetstream/stream-health.ts'
@@ -12,7 +12,7 @@ import {findProblems, type StreamProblem, URGENT} from './lint/rules.ts'
 import {createLintSetup} from './lint/setup.ts'
 import {monitorConsumer, monitorStream} from './monitor.ts'
 import {GROUP, readVariables, type ServerFacts, type Space, space} from './servers.ts'
-import {type Follower, readFollower, type CheckStatus} from './status.ts'
+import {type CheckStatus, type Follower, readFollower} from './status.ts'
 
 /** After this time, a member counts as offline. Members contact their leader every second. */
 const SILENT_MS = 10_000
@@ -214,7 +214,8 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
 
 export const formatStreamTitle = ({name, account}: SystemStream): string => `${name} in account ${account}`
 
-export const consumerTitle = (stream: SystemStream, consumer: string): string => `${consumer} of ${formatStreamTitle(stream)}`
+export const consumerTitle = (stream: SystemStream, consumer: string): string =>
+  `${consumer} of ${formatStreamTitle(stream)}`
 
 /** Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages. */
 const problemsOf = ({name, info, consumers}: SystemStream): StreamProblem[] =>

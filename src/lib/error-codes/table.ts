@@ -1,8 +1,8 @@
-import {CliError} from '../errors.ts'
-import {readNamedFile} from '../files.ts'
-import {filterFlag} from '../flags.ts'
-import {parseDocument} from '../json-file.ts'
-import {quote} from '../secrets.ts'
+import {CliError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {filterFlag} from '../flags/flags.ts'
+import {parseDocument} from '../formats/json-file.ts'
+import {readNamedFile} from '../os/files.ts'
 import {conform} from '../system/conform.ts'
 import codes from './codes.json'
 

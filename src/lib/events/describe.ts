@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import type {Json} from '../jetstream/api.ts'
 
 export const SEVERITIES = ['info', 'warning', 'critical'] as const

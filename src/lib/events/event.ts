@@ -1,9 +1,9 @@
 import {randomUUID} from 'node:crypto'
+import {toJson} from '../base/json.ts'
 import {isObject, type Json, tryJson} from '../jetstream/api.ts'
-import {toJson} from '../json.ts'
-import {type Styles, styled, styles, type Text} from '../output/gate.ts'
 import {clock, dateTime} from '../output/human.ts'
 import {renderRecord, type Section} from '../output/record.ts'
+import {type Styles, styled, styles, type Text} from '../output/sanitize.ts'
 import {write} from '../output/stdout.ts'
 import type {OutputStream} from '../output/stream.ts'
 import {hasColor} from '../output/terminal.ts'
@@ -11,7 +11,15 @@ import type {Numbered, Recipient} from '../subscribe/reception.ts'
 import {conform} from '../system/conform.ts'
 import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
-import {getAccountName, CLIENT, type Describe, type EventDescription, type EventFacts, SEVERITIES, type EventSeverity} from './describe.ts'
+import {
+  CLIENT,
+  type Describe,
+  type EventDescription,
+  type EventFacts,
+  type EventSeverity,
+  getAccountName,
+  SEVERITIES,
+} from './describe.ts'
 import {JETSTREAM_KINDS} from './jetstream-kinds.ts'
 import {BY_SUBJECT, SERVER_KINDS} from './server-kinds.ts'
 

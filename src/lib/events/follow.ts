@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {describeError} from '../errors.ts'
+import {describeError} from '../base/errors.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import {currentEnd} from '../jetstream/read/start.ts'

@@ -1,9 +1,17 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {isObject, tryJson} from '../jetstream/api.ts'
 import {peerState} from '../jetstream/cluster-info.ts'
 import {bytes, counted, duration, localTime, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {getAccountName, CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts, type EventSeverity} from './describe.ts'
+import {
+  CLIENT,
+  clientFacts,
+  type Describe,
+  type EventDescription,
+  type EventFacts,
+  type EventSeverity,
+  getAccountName,
+} from './describe.ts'
 
 const PEER = {name: '', peer: '', current: false, offline: false, active: 0 as Integer, lag: 0 as Integer}
 
@@ -46,7 +54,12 @@ type Details = Partial<EventDescription> & {more?: string}
 
 /** Creates the description of events about a stream, a consumer or a cluster. */
 const about =
-  (severity: EventSeverity, label: string, title: string, detailsOf: (event: Event) => Details = () => ({})): Describe =>
+  (
+    severity: EventSeverity,
+    label: string,
+    title: string,
+    detailsOf: (event: Event) => Details = () => ({}),
+  ): Describe =>
   (value) => {
     const event = conform(value as unknown as Event, EVENT)
     const {stream, consumer, cluster, account} = event
@@ -60,7 +73,12 @@ const about =
 
 /** Creates the description of events about a server. */
 const aboutServer =
-  (severity: EventSeverity, label: string, title: string, detailsOf: (event: Event) => [more: string, facts?: EventFacts]) =>
+  (
+    severity: EventSeverity,
+    label: string,
+    title: string,
+    detailsOf: (event: Event) => [more: string, facts?: EventFacts],
+  ) =>
   (value: object): EventDescription => {
     const event = conform(value as Event, EVENT)
     const [more, facts] = detailsOf(event)

@@ -1,7 +1,7 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {bytes, counted, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {getAccountName, CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts} from './describe.ts'
+import {CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts, getAccountName} from './describe.ts'
 
 const SERVER = {name: '', id: '', cluster: '', ver: ''}
 const TRAFFIC = {msgs: 0 as Integer, bytes: 0 as Integer}

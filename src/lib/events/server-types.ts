@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {StreamState} from '../jetstream/streams.ts'
 

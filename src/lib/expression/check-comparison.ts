@@ -1,4 +1,4 @@
-import {parseNanoseconds} from '../units.ts'
+import {parseNanoseconds} from '../base/units.ts'
 import {
   assume,
   type CheckContext,

@@ -1,14 +1,14 @@
-import {UsageError} from '../errors.ts'
-import {parseNanoseconds} from '../units.ts'
+import {UsageError} from '../base/errors.ts'
+import {parseNanoseconds} from '../base/units.ts'
 import {HeaderValues} from './headers.ts'
 import {compareNumbers, ExactNumber, isNumeric, type Numeric} from './numbers.ts'
 import {compareTimes, isPartOfTime, looksLikeTime} from './times.ts'
 import {
-  type ObjectFields,
   findNumber,
   formatValue,
   isContainer,
   isNil,
+  type ObjectFields,
   toNumber,
   toSingle,
   unwrap,

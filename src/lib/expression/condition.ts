@@ -1,4 +1,4 @@
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
 import {type Doubt, Observer} from './assumptions.ts'
 import {checkFilter} from './check.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'

@@ -2,7 +2,7 @@ import {FUNCTIONS} from './functions.ts'
 import {negate} from './numbers.ts'
 import {isBetween, OPERATORS, search, toRegExp} from './operators.ts'
 import type {Presence, Tree} from './parse.ts'
-import {type ObjectFields, isContainer, isNil, listEntries, readField, toNumber, toText} from './values.ts'
+import {isContainer, isNil, listEntries, type ObjectFields, readField, toNumber, toText} from './values.ts'
 
 /** The key under which a scope says how its objects are printed, if that differs from their value for filters. */
 export const PRINTED = Symbol('printed')

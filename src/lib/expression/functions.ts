@@ -1,5 +1,5 @@
-import {toInteger} from '../integers.ts'
-import {isoTime, parseNanoseconds} from '../units.ts'
+import {toInteger} from '../base/integers.ts'
+import {isoTime, parseNanoseconds} from '../base/units.ts'
 import {compare} from './compare.ts'
 import {HeaderValues} from './headers.ts'
 import {add, isNumeric, type Numeric, negate, toBigInt} from './numbers.ts'

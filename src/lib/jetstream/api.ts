@@ -1,11 +1,11 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
+import {CliError, describeError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
+import {parseJson, toJson} from '../base/json.ts'
+import {quote} from '../base/secrets.ts'
+import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
-import {CliError, describeError, ExitCode, isDenied, UsageError} from '../errors.ts'
-import {parseJson, toJson} from '../json.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
-import {quote} from '../secrets.ts'
-import {delay} from '../timer.ts'
 import {collectPages, type Listing} from './pages.ts'
 
 /**

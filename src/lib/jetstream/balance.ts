@@ -1,9 +1,9 @@
-import {CliError, ExitCode} from '../errors.ts'
-import type {Span} from '../output/gate.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {number} from '../output/human.ts'
+import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ClusterInfo, type RaftGroup, listPeers, stepDown} from './cluster-info.ts'
+import {type ClusterInfo, listPeers, type RaftGroup, stepDown} from './cluster-info.ts'
 
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
 /** Moves the leader of `name` to another server. */

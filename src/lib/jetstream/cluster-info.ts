@@ -1,5 +1,5 @@
-import {CliError, ExitCode, NotFoundError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import {age, counted, isTime, span} from '../output/human.ts'
 import type {Row} from '../output/record.ts'
 import {isNotFound, type JetStreamApi, type Json} from './api.ts'
@@ -61,7 +61,9 @@ const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 export function peerNames(cluster: ClusterInfo | null | undefined): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
-  const peers = listPeers(cluster).map(({name, current, offline}) => `${name}${offline || current === false ? '!' : ''}`)
+  const peers = listPeers(cluster).map(
+    ({name, current, offline}) => `${name}${offline || current === false ? '!' : ''}`,
+  )
   return `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
 }
 

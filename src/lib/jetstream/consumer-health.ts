@@ -1,5 +1,5 @@
-import {describeError} from '../errors.ts'
-import {largest} from '../integers.ts'
+import {describeError} from '../base/errors.ts'
+import {largest} from '../base/integers.ts'
 import {counted, isTime, localTime, number, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
 import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOfStreams} from './consumers.ts'

@@ -1,4 +1,4 @@
-import {CliError, ExitCode, isDenied} from '../errors.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import {overlap} from '../message/subject.ts'
 import {ifFound, ifPermitted, type JetStreamApi} from './api.ts'
 import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'

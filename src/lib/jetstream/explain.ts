@@ -1,5 +1,5 @@
-import {nearest} from '../flag-words.ts'
-import {ApiError, type JetStreamApi, findRefusedRequest} from './api.ts'
+import {nearest} from '../base/flag-words.ts'
+import {ApiError, findRefusedRequest, type JetStreamApi} from './api.ts'
 import {streamNames} from './streams.ts'
 
 const CONSUMER_NOT_FOUND = 10014

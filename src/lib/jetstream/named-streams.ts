@@ -1,5 +1,5 @@
-import {mapConcurrently} from '../concurrent.ts'
-import {isDenied} from '../errors.ts'
+import {mapConcurrently} from '../base/concurrent.ts'
+import {isDenied} from '../base/errors.ts'
 import {ifFound, type JetStreamApi} from './api.ts'
 import {KV, OBJECT} from './bucket/kind.ts'
 import type {Listing} from './pages.ts'

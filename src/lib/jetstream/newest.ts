@@ -1,5 +1,5 @@
-import {isDenied} from '../errors.ts'
-import {greatest, type Integer, plus} from '../integers.ts'
+import {isDenied} from '../base/errors.ts'
+import {greatest, type Integer, plus} from '../base/integers.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import type {JetStreamApi} from './api.ts'
 import {toReceived} from './read/direct-message.ts'

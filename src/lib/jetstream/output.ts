@@ -1,5 +1,5 @@
-import {type Styles, styled, styles} from '../output/gate.ts'
 import {dateTime} from '../output/human.ts'
+import {type Styles, styled, styles} from '../output/sanitize.ts'
 import {write} from '../output/stdout.ts'
 import {OutputStream} from '../output/stream.ts'
 import {hasColor} from '../output/terminal.ts'

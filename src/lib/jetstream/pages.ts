@@ -1,6 +1,6 @@
-import {forEachConcurrently} from '../concurrent.ts'
-import {CliError, ExitCode} from '../errors.ts'
-import {toJson} from '../json.ts'
+import {forEachConcurrently} from '../base/concurrent.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {toJson} from '../base/json.ts'
 import {shortList} from '../output/human.ts'
 
 /** All pages of a listing of streams or consumers. */

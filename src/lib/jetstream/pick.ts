@@ -1,9 +1,9 @@
-import {isDenied, NotFoundError, UsageError} from '../errors.ts'
-import {Args, Flags} from '../flags.ts'
-import type {Integer} from '../integers.ts'
+import {isDenied, NotFoundError, UsageError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
+import {parseCount} from '../base/units.ts'
+import {Args, Flags} from '../flags/flags.ts'
 import {askText, pickName} from '../output/ask.ts'
 import {isInputTerminal} from '../output/terminal.ts'
-import {parseCount} from '../units.ts'
 import {isNotFound, isOffline, type JetStreamApi, type Json} from './api.ts'
 import {checkName, isSystemStream} from './name.ts'
 

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {bytes, counted} from '../output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {Announcement} from './loss/announcement.ts'

@@ -1,5 +1,5 @@
-import {CliError, ExitCode, isDenied} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError, ExitCode, isDenied} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import {compare, parseSemVer} from '../wire/internals.ts'
 import {isObject, type JetStreamApi, type Json} from './api.ts'
 

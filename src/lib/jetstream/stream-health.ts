@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '../output/human.ts'
 import {ApiError} from './api.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'

@@ -1,5 +1,5 @@
-import {CliError} from '../errors.ts'
-import {type Integer, readInteger} from '../integers.ts'
+import {CliError} from '../base/errors.ts'
+import {type Integer, readInteger} from '../base/integers.ts'
 import {explainFailure, ifPermitted, isObject, type JetStreamApi, type Json} from './api.ts'
 import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
 import {checkName} from './name.ts'

@@ -1,4 +1,4 @@
-import {greatest, type Integer, minus, plus} from '../integers.ts'
+import {greatest, type Integer, minus, plus} from '../base/integers.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
 import {KV, ofBucket, purgeSubjects} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'

@@ -1,4 +1,5 @@
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
+import {parseCount} from '../base/units.ts'
 import {
   durationLimit,
   Flags,
@@ -9,18 +10,17 @@ import {
   text,
   valueFlag,
   withFallbacks,
-} from '../flags.ts'
+} from '../flags/flags.ts'
 import {ApiError} from '../jetstream/api.ts'
 import {applyBucketOptions} from '../jetstream/bucket/config.ts'
 import {bucketFlags, newBucketFlags} from '../jetstream/bucket/flags.ts'
-import {toBucketName, checkBucket, KV, toStreamName} from '../jetstream/bucket/kind.ts'
+import {checkBucket, KV, toBucketName, toStreamName} from '../jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../jetstream/bucket/render.ts'
 import {ifPositive, limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
 import {defaultWindow, newStream} from '../jetstream/config/stream-fields.ts'
 import type {SourceState, StreamConfig, StreamInfo, StreamSource} from '../jetstream/streams.ts'
 import {bytes, number, span} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
-import {parseCount} from '../units.ts'
 
 /** As in other clients: a bucket is not meant for long histories. */
 export const MAX_HISTORY = 64

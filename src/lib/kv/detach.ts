@@ -2,8 +2,8 @@ import {createReadStream, existsSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {addAbortSignal} from 'node:stream'
-import {CliError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
@@ -36,7 +36,9 @@ export async function adoptKeys(
     await exportBucket(mirrored, {keys: [], history, file, warn, interrupt: signal})
     // Values written since it stopped mirroring are newer than the mirrored ones.
     const options = {fromLine: 1, skipExisting: !history, signal, warn}
-    const {stored} = await new BucketImport(own, options).importAll((ended) => addAbortSignal(ended, createReadStream(file)))
+    const {stored} = await new BucketImport(own, options).importAll((ended) =>
+      addAbortSignal(ended, createReadStream(file)),
+    )
     const removed = await purgeStream(api, stream, {filter: `${prefix}>`}, announcement)
     rmSync(file)
     return {stored, removed}

@@ -1,5 +1,5 @@
 import {hash} from 'node:crypto'
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
 import {writeMessages} from '../jetstream/output.ts'
 import type {OutputStream} from '../output/stream.ts'

@@ -1,5 +1,5 @@
-import {CliError, ExitCode, isDenied, NotFoundError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError, ExitCode, isDenied, NotFoundError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {Bucket} from '../jetstream/bucket/keys.ts'
 import {KV, ofBucket} from '../jetstream/bucket/kind.ts'

@@ -1,9 +1,9 @@
 import {isUtf8} from 'node:buffer'
-import type {DecodedCheck} from '../bodies/edited.ts'
-import {toUtf8} from '../decode-text.ts'
-import {CliError, ExitCode} from '../errors.ts'
+import {toUtf8} from '../base/decode-text.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {parseJson} from '../base/json.ts'
+import type {DecodedCheck} from '../codecs/edited.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
-import {parseJson} from '../json.ts'
 import {parseObject, readBody, readHeaders} from '../message/decode-record.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {readLines, readObjects} from '../message/stdin.ts'
@@ -31,7 +31,10 @@ export function readEntry(line: string): NewEntry {
   return {key, operation, value: readBody('value', value, encoding), headers: kept}
 }
 
-export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [...operationHeaders(operation), ...headers]
+export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [
+  ...operationHeaders(operation),
+  ...headers,
+]
 
 /**
  * The lines of an input in UTF-8. In a JSON array, each object counts as a line.
@@ -46,7 +49,7 @@ export async function* readInput(
   let check: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
     for (const line of lines.filter((one) => one.includes('"decoded"'))) {
-      check ??= await (await import('../bodies/edited.ts')).openDecodedCheck({}, EDIT_HINT, warn)
+      check ??= await (await import('../codecs/edited.ts')).openDecodedCheck({}, EDIT_HINT, warn)
       checkDecoded(bucket, line.toString(), check)
     }
     yield lines

@@ -1,4 +1,4 @@
-import {NotFoundError} from '../errors.ts'
+import {NotFoundError} from '../base/errors.ts'
 import {ifPermitted, isNotFound} from '../jetstream/api.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
 import {KV, noBucket} from '../jetstream/bucket/kind.ts'

@@ -2,7 +2,7 @@ import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {CliError} from '../errors.ts'
+import {CliError} from '../base/errors.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 /**

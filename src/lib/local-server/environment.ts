@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {EXEC_VARIABLE, type ExecSession} from '../connection/context/exec.ts'
 import {KEPT} from '../connection/context/store.ts'
 import {textSettings} from '../connection/settings.ts'
-import {configFolder} from '../platform.ts'
+import {configFolder} from '../os/platform.ts'
 import {guard} from './processes.ts'
 
 const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as const

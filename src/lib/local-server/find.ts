@@ -2,8 +2,8 @@ import {execFile} from 'node:child_process'
 import {accessSync, constants, statSync} from 'node:fs'
 import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
-import {UsageError} from '../errors.ts'
-import {ownCache, programFile} from '../platform.ts'
+import {UsageError} from '../base/errors.ts'
+import {ownCache, programFile} from '../os/platform.ts'
 
 type Environment = Record<string, string | undefined>
 

@@ -1,10 +1,10 @@
 import {access, constants} from 'node:fs/promises'
 import type {Interfaces} from '@oclif/core'
+import {UsageError} from '../base/errors.ts'
 import {NatsCommand} from '../command.ts'
 import {resolveSettings, resolveTimeout} from '../connection/settings.ts'
-import {UsageError} from '../errors.ts'
-import {makeFolder} from '../files.ts'
-import {Flags, port as portFlag, repeatable, text, valueFlag} from '../flags.ts'
+import {Flags, port as portFlag, repeatable, text, valueFlag} from '../flags/flags.ts'
+import {makeFolder} from '../os/files.ts'
 import {isInputTerminal} from '../output/terminal.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
@@ -92,7 +92,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   protected async readFiles(flags: {apply?: string[]; cluster?: number; config?: string; context?: string}) {
     const {apply, cluster = 1, config, context} = flags
     if (!apply) return undefined
-    const {FollowedFiles} = await import('../manifest/follow.ts')
+    const {FollowedFiles} = await import('../apply/follow.ts')
     const size = config === undefined ? cluster : undefined
     const files = new FollowedFiles(apply, {context, size, notice: this.notice, warn: this.warn})
     await files.read()

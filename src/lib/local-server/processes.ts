@@ -3,8 +3,8 @@ import {once} from 'node:events'
 import {rmSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {text} from 'node:stream/consumers'
-import {CliError} from '../errors.ts'
-import {background, isWindows} from '../platform.ts'
+import {CliError} from '../base/errors.ts'
+import {background, isWindows} from '../os/platform.ts'
 
 // Waits for the end of the pipe, then kills the process group $1 and removes the folder $2, if given.
 const SCRIPT = 'read -r _; [ -z "$1" ] || kill -9 "-$1"; [ -z "$2" ] || rm -rf "$2" || { sleep 1; rm -rf "$2"; }'

@@ -4,8 +4,8 @@ import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {CliError, isOutOfFiles} from '../errors.ts'
-import {background} from '../platform.ts'
+import {CliError, isOutOfFiles} from '../base/errors.ts'
+import {background} from '../os/platform.ts'
 import {guard} from './processes.ts'
 
 export type ServerOptions = {

@@ -1,5 +1,5 @@
-import {CliError} from '../errors.ts'
-import {parseJson, toJson} from '../json.ts'
+import {CliError} from '../base/errors.ts'
+import {parseJson, toJson} from '../base/json.ts'
 import {number} from '../output/human.ts'
 import {decodeRecord, type Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
@@ -94,7 +94,11 @@ export class Composer {
    *
    * @param skip called for invalid lines or records, which are then skipped; without it, their errors are thrown
    */
-  *messages(bodies: Body[], count: number, skip?: (error: CliError, number: number) => void): Generator<NumberedOutgoing> {
+  *messages(
+    bodies: Body[],
+    count: number,
+    skip?: (error: CliError, number: number) => void,
+  ): Generator<NumberedOutgoing> {
     for (const body of bodies) {
       this.taken++
       for (let n = 1; n <= count; n++) {

@@ -1,5 +1,5 @@
-import {CliError} from '../errors.ts'
-import {jsonProblem} from '../json-file.ts'
+import {CliError} from '../base/errors.ts'
+import {jsonProblem} from '../formats/json-file.ts'
 import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 import {valuesByName} from './record.ts'
 

@@ -1,4 +1,4 @@
-import {type Given, repeatable, text} from '../flags.ts'
+import {type Given, repeatable, text} from '../flags/flags.ts'
 import type {HeaderList} from './headers.ts'
 
 /** Converts bodies for `--encode`. `headers` describe them to the receiver. */

@@ -1,5 +1,5 @@
-import type {Integer} from '../integers.ts'
-import {toJson} from '../json.ts'
+import type {Integer} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
 import {type Message, toBytes, toText} from './headers.ts'
 import {
   type Builtin,

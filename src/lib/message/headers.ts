@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import type {Msg} from '@nats-io/nats-core'
-import {UsageError} from '../errors.ts'
-import {quote} from '../secrets.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {headerBlock} from '../wire/internals.ts'
 
 /**

@@ -1,4 +1,4 @@
-import {CliError, PAYLOAD_HINT} from '../errors.ts'
+import {CliError, PAYLOAD_HINT} from '../base/errors.ts'
 import {bytes, number} from '../output/human.ts'
 import {encodeHeaders, type HeaderList} from './headers.ts'
 

@@ -1,5 +1,5 @@
-import {CliError, UsageError} from '../errors.ts'
-import {isWindows} from '../platform.ts'
+import {CliError, UsageError} from '../base/errors.ts'
+import {isWindows} from '../os/platform.ts'
 import type {Message} from './headers.ts'
 
 /** Text in single or double quotes, an escaped character, a template action, white space, or any other character. */

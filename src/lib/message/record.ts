@@ -1,5 +1,5 @@
 import {isUtf8} from 'node:buffer'
-import {isoTime} from '../units.ts'
+import {isoTime} from '../base/units.ts'
 import {encodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 
 /** A line of `subscribe --json` and `publish --ndjson`. */

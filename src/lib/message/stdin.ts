@@ -1,12 +1,12 @@
 import {isUtf8} from 'node:buffer'
 import {fstatSync} from 'node:fs'
 import {addAbortSignal} from 'node:stream'
-import {decodeText, toUtf8} from '../decode-text.ts'
-import {CliError, PAYLOAD_HINT} from '../errors.ts'
-import {type FileOptions, MAX_FILE_SIZE, readNamedBytes, tooLarge} from '../files.ts'
-import {describeJsonError, MAX_DEPTH} from '../json-file.ts'
+import {decodeText, toUtf8} from '../base/decode-text.ts'
+import {CliError, PAYLOAD_HINT} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {describeJsonError, MAX_DEPTH} from '../formats/json-file.ts'
+import {type FileOptions, MAX_FILE_SIZE, readNamedBytes, tooLarge} from '../os/files.ts'
 import {bytes, number} from '../output/human.ts'
-import {quote} from '../secrets.ts'
 
 /** Stdin, or chunks of a test. */
 type Input = AsyncIterable<Uint8Array>

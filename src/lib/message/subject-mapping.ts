@@ -1,5 +1,5 @@
-import {UsageError} from '../errors.ts'
-import {quote} from '../secrets.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {checkSubject, matcher} from './subject.ts'
 
 /**

@@ -1,5 +1,5 @@
-import {UsageError} from '../errors.ts'
-import {quote} from '../secrets.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 
 /** The server's default for max_control_line, which contains the subject. */
 export const MAX_SUBJECT_LENGTH = 4096

@@ -1,4 +1,4 @@
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
 import type {HeaderList} from './headers.ts'
 import {
   type Builtin,
@@ -7,8 +7,8 @@ import {
   randomText,
   replyBuiltins,
   subjectToken,
-  type TemplateValues,
   type TemplateValue,
+  type TemplateValues,
   type ValueKind,
   type Vocabulary,
 } from './template-functions.ts'

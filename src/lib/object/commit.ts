@@ -1,21 +1,21 @@
-import {CliError, ExitCode} from '../errors.ts'
-import {type Integer, plus} from '../integers.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {type Integer, plus} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import {OBJECT, purgeSubjects} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {compareAndSet, publishOne} from '../jetstream/publish/one.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
-import {toJson} from '../json.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {
   chunkSubject,
-  getChunkSubject,
   findStored,
+  getChunkSubject,
   metaSubject,
   type ObjectMeta,
   removeChunks,
-  type StoredObject,
   type StoredMeta,
+  type StoredObject,
   storedAt,
 } from './meta.ts'
 

@@ -17,8 +17,8 @@ import {
   metaSubjects,
   readMeta,
   removeChunks,
-  type StoredObject,
   type StoredMeta,
+  type StoredObject,
 } from './meta.ts'
 
 type Warn = (text: string) => void

@@ -2,23 +2,23 @@ import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats} from 'node:fs'
 import {chmod, type FileHandle, open, readdir, realpath, rm, stat, utimes} from 'node:fs/promises'
 import {basename, dirname, join, posix, resolve} from 'node:path'
-import {CliError, describeError, UsageError} from '../errors.ts'
-import {statIfExists} from '../files.ts'
+import {CliError, describeError, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {parseTime} from '../base/units.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
+import {statIfExists} from '../os/files.ts'
+import {partialPath} from '../os/partial-file.ts'
+import {nameFault, renameFile} from '../os/platform.ts'
 import {bytes} from '../output/human.ts'
 import {OutputClosed, writeFully} from '../output/stdout.ts'
-import {partialPath} from '../partial-file.ts'
-import {nameFault, renameFile} from '../platform.ts'
-import {quote} from '../secrets.ts'
-import {parseTime} from '../units.ts'
-import {getChunkSubject, findObject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {findObject, getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {
+  type ChunkSink,
   CorruptError,
   completeChunks,
   type ReadHooks,
   ReplacedError,
   readObject,
-  type ChunkSink,
   writeOutput,
 } from './read.ts'
 
@@ -101,7 +101,13 @@ async function withFile(path: string, flags: string | number, work: (file: FileH
 }
 
 /** Writes to a temporary file, or to the part of an interrupted download, and renames it when it is complete. */
-async function download(api: JetStreamApi, stored: StoredMeta, target: DownloadTarget, options: GetOptions, hooks: ReadHooks) {
+async function download(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  target: DownloadTarget,
+  options: GetOptions,
+  hooks: ReadHooks,
+) {
   const {meta} = stored
   const {resume = false, ignoreDigest} = options
   // A symbolic link is kept, and its target replaced.

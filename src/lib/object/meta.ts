@@ -1,15 +1,15 @@
 import {posix} from 'node:path'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
-import {type Integer, isInteger} from '../integers.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {type Integer, isInteger} from '../base/integers.ts'
+import {quote} from '../base/secrets.ts'
 import {ifPermitted, isObject, type JetStreamApi, type Json, tryJson} from '../jetstream/api.ts'
 import {OBJECT, ofBucket, toStreamName} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {purgeStream} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
+import {withSlashes} from '../os/platform.ts'
 import {counted, number} from '../output/human.ts'
-import {withSlashes} from '../platform.ts'
-import {quote} from '../secrets.ts'
 
 /** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
 export type ObjectMeta = Json & {

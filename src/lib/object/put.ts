@@ -1,5 +1,5 @@
 import {nuid as nuids} from '@nats-io/nats-core'
-import {CliError, ExitCode, isDenied, UsageError} from '../errors.ts'
+import {CliError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
 import {ELECTION_MS, type JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
@@ -13,8 +13,8 @@ import {
   MODIFIED,
   type ObjectMeta,
   removeChunks,
-  type StoredObject,
   type StoredMeta,
+  type StoredObject,
 } from './meta.ts'
 import {chunkSender, OutOfOrderError, type Sent} from './send.ts'
 import type {UploadSource} from './source.ts'

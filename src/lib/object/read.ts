@@ -1,6 +1,6 @@
 import {createHash, type Hash} from 'node:crypto'
-import {CliError, ExitCode} from '../errors.ts'
-import {type Integer, plus} from '../integers.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {type Integer, plus} from '../base/integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {OBJECT, toStreamName} from '../jetstream/bucket/kind.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
@@ -8,7 +8,7 @@ import {decodeHeaders, omittedSize} from '../message/headers.ts'
 import {counted} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {getChunkSubject, findStored, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {findStored, getChunkSubject, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
 /** Receives the bytes of an object, which are only valid during the call. */
 export interface ChunkSink {

@@ -1,13 +1,13 @@
 import {createHash} from 'node:crypto'
-import {CliError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {CliError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
 import type {HeaderList} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {writeDigest} from './meta.ts'
-import {type UploadBlock, Blocks, type UploadSource} from './source.ts'
+import {Blocks, type UploadBlock, type UploadSource} from './source.ts'
 
 /** Maximum size of the header with the ID of a chunk. */
 const ID_BYTES = 128

@@ -1,9 +1,9 @@
 import type {BigIntStats} from 'node:fs'
 import {type FileHandle, open} from 'node:fs/promises'
 import {addAbortSignal, type Readable} from 'node:stream'
-import {CliError, UsageError} from '../errors.ts'
-import {isMissing} from '../files.ts'
-import {nanoTime} from '../units.ts'
+import {CliError, UsageError} from '../base/errors.ts'
+import {nanoTime} from '../base/units.ts'
+import {isMissing} from '../os/files.ts'
 
 /** The content of a new object. */
 export interface UploadSource {

@@ -2,15 +2,15 @@ import {createHash} from 'node:crypto'
 import {createReadStream, lstatSync, type Stats} from 'node:fs'
 import {readdir, rm, rmdir} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-import {forEachConcurrently} from '../concurrent.ts'
-import {CliError} from '../errors.ts'
-import {makeFolder, statIfExists} from '../files.ts'
+import {forEachConcurrently} from '../base/concurrent.ts'
+import {CliError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
+import {makeFolder, statIfExists} from '../os/files.ts'
+import {isPartial} from '../os/partial-file.ts'
+import {fileKey, nameFault} from '../os/platform.ts'
 import {bytes} from '../output/human.ts'
-import {isPartial} from '../partial-file.ts'
-import {fileKey, nameFault} from '../platform.ts'
-import {quote} from '../secrets.ts'
 import {checkObjectName, findObject, MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
 
 export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
@@ -164,7 +164,12 @@ type SyncHooks = {
 type Sides = {folder: string; bucket: string}
 
 /** Performs the planned actions, several at a time. */
-export async function carryOut(api: JetStreamApi, sides: Sides, actions: SyncAction[], hooks: SyncHooks): Promise<void> {
+export async function carryOut(
+  api: JetStreamApi,
+  sides: Sides,
+  actions: SyncAction[],
+  hooks: SyncHooks,
+): Promise<void> {
   let failure: unknown
   // The function never rejects, so that all transfers clean up before the connection is closed.
   await forEachConcurrently(actions, CONCURRENCY, async (action) => {

@@ -1,5 +1,5 @@
-import {UsageError} from '../errors.ts'
-import {sanitize} from './gate.ts'
+import {UsageError} from '../base/errors.ts'
+import {sanitize} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 import {isInputTerminal} from './terminal.ts'
 

@@ -1,5 +1,5 @@
-import {join, styled, styles} from './gate.ts'
 import {counted, number} from './human.ts'
+import {join, styled, styles} from './sanitize.ts'
 
 // Results of `server doctor`, `audit analyze`, `lint` and `auth check`.
 

@@ -1,6 +1,6 @@
 import {createInterface, type Interface} from 'node:readline'
 import {pickName} from './ask.ts'
-import {clearLine, type Span, sanitize, styled} from './gate.ts'
+import {clearLine, type Span, sanitize, styled} from './sanitize.ts'
 import {flush, write} from './stdout.ts'
 import {columns} from './terminal.ts'
 import {TerminalInput} from './terminal-input.ts'

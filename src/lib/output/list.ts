@@ -1,5 +1,5 @@
 import type {Severity} from './findings.ts'
-import {type Styles, sanitize, type Text} from './gate.ts'
+import {type Styles, sanitize, type Text} from './sanitize.ts'
 import {type Cell, fitColumns, formatRow} from './table.ts'
 import {cut, pad, textWidth} from './width.ts'
 

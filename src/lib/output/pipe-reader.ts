@@ -1,6 +1,6 @@
 import {constants, fstatSync, openSync} from 'node:fs'
 import {Socket} from 'node:net'
-import {delay} from '../timer.ts'
+import {delay} from '../base/timer.ts'
 import {OutputClosed} from './stdout.ts'
 
 /** Notices immediately when the reader of a pipe at stdout exits, not only with the next write. */

@@ -1,5 +1,5 @@
-import {largest, smallest} from '../integers.ts'
-import {perScreen, type Span} from './gate.ts'
+import {largest, smallest} from '../base/integers.ts'
+import {perScreen, type Span} from './sanitize.ts'
 import {pad, textWidth} from './width.ts'
 
 type PlotSize = {

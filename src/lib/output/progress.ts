@@ -1,6 +1,6 @@
-import {largest} from '../integers.ts'
-import {clearLine, type Styles, styled, styles} from './gate.ts'
+import {largest} from '../base/integers.ts'
 import {counted, duration, goDuration, bytes as humanBytes, number} from './human.ts'
+import {clearLine, type Styles, styled, styles} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 import {isErrorTerminal, screen} from './terminal.ts'
 

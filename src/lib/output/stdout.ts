@@ -1,7 +1,7 @@
 import {writeSync} from 'node:fs'
-import {type Described, failure} from '../errors.ts'
-import {isWindows} from '../platform.ts'
-import {gate, styled, styles, type Text} from './gate.ts'
+import {type Described, failure} from '../base/errors.ts'
+import {isWindows} from '../os/platform.ts'
+import {gate, styled, styles, type Text} from './sanitize.ts'
 import {screen} from './terminal.ts'
 
 /** The reader of stdout has exited (`| head -1`): the command ends quietly. */

@@ -1,7 +1,7 @@
 import {constants, fstatSync, openSync} from 'node:fs'
 import {Socket} from 'node:net'
-import {isWindows} from '../platform.ts'
-import {sanitize} from './gate.ts'
+import {isWindows} from '../os/platform.ts'
+import {sanitize} from './sanitize.ts'
 import {isClosed, OutputClosed, writeFully} from './stdout.ts'
 import {isOutputTerminal} from './terminal.ts'
 

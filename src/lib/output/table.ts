@@ -1,6 +1,6 @@
 import {styleText} from 'node:util'
 import CliTable from 'cli-table3'
-import {colorScheme, Span, sanitize} from './gate.ts'
+import {colorScheme, Span, sanitize} from './sanitize.ts'
 import type {Screen} from './terminal.ts'
 import {ASCII, cut, pad, textWidth} from './width.ts'
 import {wrap} from './wrap.ts'

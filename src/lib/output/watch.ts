@@ -1,6 +1,6 @@
-import {CliError, describeError, ExitCode} from '../errors.ts'
-import {join, type Text} from './gate.ts'
+import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {showLive} from './live-screen.ts'
+import {join, type Text} from './sanitize.ts'
 
 /** One round of a report. `notes` are shown below the text, or go to stderr with --json. */
 export type Round = {text: () => Text; result: unknown; notes: string[]}

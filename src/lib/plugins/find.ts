@@ -1,7 +1,7 @@
 import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
 import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
-import {configFolder, isWindows} from '../platform.ts'
-import {quote} from '../secrets.ts'
+import {quote} from '../base/secrets.ts'
+import {configFolder, isWindows} from '../os/platform.ts'
 import {mayHidePlugin} from './first-names.ts'
 
 export type Plugin = {

@@ -1,5 +1,5 @@
 import {nuid} from '@nats-io/nats-core'
-import {CliError} from '../errors.ts'
+import {CliError} from '../base/errors.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {type PubAck, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'

@@ -1,5 +1,7 @@
-import {UsageError} from '../errors.ts'
-import {count, duration, emptyIsNone, Flags, type Given, header, text, valueFlag} from '../flags.ts'
+import {UsageError} from '../base/errors.ts'
+import {toRfc3339} from '../base/units.ts'
+import {count, duration, emptyIsNone, Flags, type Given, header, text, valueFlag} from '../flags/flags.ts'
+import type {Contradictions} from '../flags/usage.ts'
 import type {Requirement} from '../jetstream/requirements.ts'
 import type {NumberedOutgoing} from '../message/composer.ts'
 import {encodeFlags} from '../message/encoding.ts'
@@ -7,8 +9,6 @@ import {type HeaderList, parseHeaders} from '../message/headers.ts'
 import {readsStdin} from '../message/stdin.ts'
 import {checkSubject} from '../message/subject.ts'
 import {goDuration} from '../output/human.ts'
-import {toRfc3339} from '../units.ts'
-import type {Contradictions} from '../usage.ts'
 
 /** Flags for messages that a stream publishes later or repeatedly (ADR-51). Durations are in milliseconds. */
 const scheduleFlags = {

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {counted, number} from '../output/human.ts'
 

@@ -1,8 +1,9 @@
-import type {Decoder} from '../bodies/decoder.ts'
-import {decodeFlags} from '../bodies/flags.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import type {Decoder} from '../codecs/decoder.ts'
+import {decodeFlags} from '../codecs/flags.ts'
 import {NatsCommand} from '../command.ts'
-import {CliError, ExitCode} from '../errors.ts'
-import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../flags.ts'
+import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../flags/flags.ts'
+import type {Contradictions} from '../flags/usage.ts'
 import {Composer} from '../message/composer.ts'
 import {encodeFlags} from '../message/encoding.ts'
 import type {Message} from '../message/headers.ts'
@@ -12,7 +13,6 @@ import {IncompleteAnswer, type Reply, Requester, type RequestOptions} from '../m
 import {openStdin} from '../message/stdin.ts'
 import {counted, goDuration, number} from '../output/human.ts'
 import {write} from '../output/stdout.ts'
-import type {Contradictions} from '../usage.ts'
 
 export const requestFlags = {
   header,
@@ -143,7 +143,7 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   // A schema for the requests alone needs no --decode.
   if (decode === undefined) return undefined
 
-  const {isSpecific, parseSchemaFlag} = await import('../bodies/schema-flag.ts')
+  const {isSpecific, parseSchemaFlag} = await import('../codecs/schema-flag.ts')
   const general = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
   const isAvro = (text = '') => /\.(avsc|json)(:|$)/i.test(text)
   const hasSecond = general.length > 1 && isAvro(general[0]) === isAvro(general[1])

@@ -1,4 +1,4 @@
-import {nearest} from '../flag-words.ts'
+import {nearest} from '../base/flag-words.ts'
 import schemas from './schemas.json'
 
 type Schema = {[keyword: string]: unknown}

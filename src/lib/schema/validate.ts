@@ -1,10 +1,10 @@
 import Ajv, {type ErrorObject, type ValidateFunction} from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
-import {CliError} from '../errors.ts'
-import {nearest} from '../flag-words.ts'
-import {toJson} from '../json.ts'
+import {CliError} from '../base/errors.ts'
+import {nearest} from '../base/flag-words.ts'
+import {toJson} from '../base/json.ts'
+import {cut} from '../base/secrets.ts'
 import {counted} from '../output/human.ts'
-import {cut} from '../secrets.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
 
 /** Larger messages, in characters of JSON, can have more faults than fit in memory, so only the first is reported. */

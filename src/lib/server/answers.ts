@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import type {ConsumerInfo} from '../jetstream/consumers.ts'
 import type {StreamInfo, StreamState} from '../jetstream/streams.ts'
 import type {ServerInfo} from '../system/answer.ts'

@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
+import {delay} from '../base/timer.ts'
 import {counted, number} from '../output/human.ts'
 import type {ServerInfo} from '../system/answer.ts'
 import {conform, integers, texts} from '../system/conform.ts'
 import {commandServer} from '../system/requests.ts'
 import type {Servers} from '../system/servers.ts'
-import {delay} from '../timer.ts'
 
 /** Only connections on `server` that were `idle` for this time (ms) are closed. */
 type Criteria = {cluster?: string; server?: string; account?: string; subject?: string; kinds: string[]; idle: number}

@@ -1,12 +1,12 @@
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
+import {plus} from '../base/integers.ts'
 import {Condition} from '../expression/condition.ts'
 import {loadServerFields} from '../expression/server-types.ts'
 import {objectType} from '../expression/types.ts'
-import {Flags, filterFlag} from '../flags.ts'
-import {plus} from '../integers.ts'
+import {Flags, filterFlag} from '../flags/flags.ts'
 import type {Json} from '../jetstream/api.ts'
-import {join} from '../output/gate.ts'
 import {bytes, number, span} from '../output/human.ts'
+import {join} from '../output/sanitize.ts'
 import type {Answer, ServerInfo} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
 import type {Connection} from './answers.ts'
@@ -16,9 +16,9 @@ import {
   between,
   type Columns,
   type Order,
-  type ServerReport,
   rank,
   reportTable,
+  type ServerReport,
   sortFlag,
   TRAFFIC_SORTS,
 } from './report.ts'

@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {bytes, duration, goDuration, localTime, number, span} from '../output/human.ts'
 import {type Row, renderRecord, type Section} from '../output/record.ts'
 import type {ServerInfo} from '../system/answer.ts'

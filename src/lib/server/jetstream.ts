@@ -1,6 +1,6 @@
-import type {Integer} from '../integers.ts'
-import type {Text} from '../output/gate.ts'
+import type {Integer} from '../base/integers.ts'
 import {bytes, span} from '../output/human.ts'
+import type {Text} from '../output/sanitize.ts'
 import type {ServerInfo} from '../system/answer.ts'
 import {conform, integers, texts} from '../system/conform.ts'
 import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
@@ -46,7 +46,11 @@ export type JetStreamUsage = {
   pending: Integer
 }
 
-function usageOf({name, cluster, domain}: ServerInfo, data: typeof SERVER, account: string | undefined): JetStreamUsage {
+function usageOf(
+  {name, cluster, domain}: ServerInfo,
+  data: typeof SERVER,
+  account: string | undefined,
+): JetStreamUsage {
   const {meta_cluster: meta, account_details: accounts, ...own} = data
   const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
   const {consumer_count: consumers, ...totals} = sum(states, ['messages', 'bytes', 'consumer_count'])
@@ -164,7 +168,11 @@ export async function askJetStream(ask: AskForReport, options: object, account: 
  *
  * @param compact whether to omit the domain that all host names share
  */
-export function usageTable(all: JetStreamUsage[], rows: JetStreamUsage[], {account, compact}: {account?: string; compact: boolean}) {
+export function usageTable(
+  all: JetStreamUsage[],
+  rows: JetStreamUsage[],
+  {account, compact}: {account?: string; compact: boolean},
+) {
   const names = all.map(({server}) => server)
   const short = compact ? withoutCommonDomain(names) : names
   const shown = new Map(all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]))

@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import {randomInt} from 'node:crypto'
 import {genSalt, hash} from 'bcryptjs'
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
 import {openStdin, readBody} from '../message/stdin.ts'
 
 const MIN_LENGTH = 10

@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {ALL_STREAMS, type Forecast} from '../jetstream/loss/announcement.ts'
 import {NO_LOSS} from '../jetstream/loss/loss.ts'
 import {counted} from '../output/human.ts'

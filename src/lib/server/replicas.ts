@@ -1,4 +1,4 @@
-import {type Integer, readInteger} from '../integers.ts'
+import {type Integer, readInteger} from '../base/integers.ts'
 import type {Answer} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
 import type {Servers} from '../system/servers.ts'

@@ -1,20 +1,20 @@
+import {type Integer, isInteger, largest, plus} from '../base/integers.ts'
+import {parseNanoseconds} from '../base/units.ts'
 import {NatsCommand} from '../command.ts'
-import {count, countArg, examples, Flags, type Given} from '../flags.ts'
-import {type Integer, isInteger, largest, plus} from '../integers.ts'
+import {count, countArg, examples, Flags, type Given} from '../flags/flags.ts'
+import {type Order, rank} from '../flags/rank.ts'
 import {renderCsv} from '../output/csv.ts'
-import type {Text} from '../output/gate.ts'
 import {number} from '../output/human.ts'
+import type {Text} from '../output/sanitize.ts'
 import {type Cell, renderTable} from '../output/table.ts'
 import {watchReport} from '../output/watch.ts'
 import {pad, textWidth} from '../output/width.ts'
-import {type Order, rank} from '../rank.ts'
 import type {Answer, Fault} from '../system/answer.ts'
 import {conform} from '../system/conform.ts'
 import {archive, csvAndWatch, selected, selection} from '../system/flags.ts'
 import {complete, describeFaults, type EndpointKind} from '../system/servers.ts'
-import {parseNanoseconds} from '../units.ts'
 
-export {type Order, rank, sortFlag} from '../rank.ts'
+export {type Order, rank, sortFlag} from '../flags/rank.ts'
 
 export const viewFlags = {
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
@@ -56,7 +56,11 @@ export abstract class ReportCommand extends NatsCommand {
    *
    * @throws CliError if some servers (9) or all of them are missing
    */
-  protected async report<T>(flags: ReportFlags, limit: number | undefined, create: (ask: AskForReport) => Promise<ServerReport<T>>) {
+  protected async report<T>(
+    flags: ReportFlags,
+    limit: number | undefined,
+    create: (ask: AskForReport) => Promise<ServerReport<T>>,
+  ) {
     const servers = await this.servers(flags.archive)
     const round = async () => {
       const faults: Fault[] = []

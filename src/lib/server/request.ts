@@ -1,10 +1,10 @@
+import {parseJson, toJson} from '../base/json.ts'
 import {NatsCommand} from '../command.ts'
-import {count, countArg, filterFlag, type Given} from '../flags.ts'
-import {parseJson, toJson} from '../json.ts'
+import {count, countArg, filterFlag, type Given} from '../flags/flags.ts'
 import {write} from '../output/stdout.ts'
 import type {Answer} from '../system/answer.ts'
 import {archive, selection} from '../system/flags.ts'
-import {complete, KINDS, type EndpointKind, type ServerSelection} from '../system/servers.ts'
+import {complete, type EndpointKind, KINDS, type ServerSelection} from '../system/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
 export const wait = countArg({description: 'Print the responses of the first N servers instead of all'})
@@ -27,7 +27,12 @@ export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(
 
 export type RequestFlags = Given<typeof pagedFlags>
 
-export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): ServerSelection => ({name, host, cluster, tags})
+export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): ServerSelection => ({
+  name,
+  host,
+  cluster,
+  tags,
+})
 
 export function warnOfPages({limit, offset}: RequestFlags, warn: (text: string) => void): void {
   if ((limit ?? offset) !== undefined) warn('--limit and --offset have no effect: these responses have no pages')
@@ -43,7 +48,11 @@ type Request = {
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
   /** Prints each response unchanged, on one line, as it arrives. */
-  protected async request(kind: EndpointKind, flags: RequestFlags, {options = {}, wait, wanted}: Request = {}): Promise<void> {
+  protected async request(
+    kind: EndpointKind,
+    flags: RequestFlags,
+    {options = {}, wait, wanted}: Request = {},
+  ): Promise<void> {
     const {limit, offset, archive} = flags
     const isPaged = 'list' in KINDS[kind]
     if (!isPaged) warnOfPages(flags, this.warn)

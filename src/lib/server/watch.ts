@@ -1,10 +1,10 @@
+import {CliError} from '../base/errors.ts'
+import {compareIntegers, type Integer, perSecond, plus} from '../base/integers.ts'
 import {NatsCommand} from '../command.ts'
-import {CliError} from '../errors.ts'
-import {count, duration, Flags, withFallbacks} from '../flags.ts'
-import {compareIntegers, type Integer, perSecond, plus} from '../integers.ts'
-import {styled, type Text} from '../output/gate.ts'
+import {count, duration, Flags, withFallbacks} from '../flags/flags.ts'
 import {bytes, counted, dateTime, goDuration, number} from '../output/human.ts'
 import {showLive} from '../output/live-screen.ts'
+import {styled, type Text} from '../output/sanitize.ts'
 import {isOutputTerminal, rows as windowRows} from '../output/terminal.ts'
 import type {Answer, Fault} from '../system/answer.ts'
 import {describeFaults, type Question, type Servers} from '../system/servers.ts'
@@ -48,7 +48,11 @@ export type WatchedTraffic = {msgs: Integer; bytes: Integer}
 export const NO_TRAFFIC: WatchedTraffic = {msgs: 0, bytes: 0}
 
 /** Traffic per second; undefined without an earlier value, or after a restart of the server. */
-export function trafficRate(now: WatchedTraffic, before: WatchedTraffic | undefined, milliseconds: number): WatchedTraffic | undefined {
+export function trafficRate(
+  now: WatchedTraffic,
+  before: WatchedTraffic | undefined,
+  milliseconds: number,
+): WatchedTraffic | undefined {
   const msgs = before && perSecond(now.msgs, before.msgs, milliseconds)
   const size = before && perSecond(now.bytes, before.bytes, milliseconds)
   return msgs === undefined || size === undefined ? undefined : {msgs: Math.round(msgs), bytes: Math.round(size)}

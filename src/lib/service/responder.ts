@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
+import {delay} from '../base/timer.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
 import {encodeHeaders, fromMsg, type HeaderList, type Message, parseHeaders} from '../message/headers.ts'
 import {createHeaderBlock} from '../message/outgoing.ts'
 import {runProgram, splitCommand} from '../message/program.ts'
 import {compileHeaders, compileTemplate} from '../message/templates.ts'
-import {delay} from '../timer.ts'
 import {encodedHeaders} from '../wire/internals.ts'
 import {serviceError} from './service.ts'
 
@@ -123,7 +123,11 @@ export type ResponderAnswer = {
 }
 
 /** @param signal stops a command */
-export type Answerer = (request: Message, count: number, signal: AbortSignal) => ResponderAnswer | Promise<ResponderAnswer>
+export type Answerer = (
+  request: Message,
+  count: number,
+  signal: AbortSignal,
+) => ResponderAnswer | Promise<ResponderAnswer>
 
 /** Maximum number of commands that run at the same time. */
 export const MAX_COMMANDS = 16

@@ -1,10 +1,10 @@
 import {hostname} from 'node:os'
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
-import {UsageError} from '../errors.ts'
+import {UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
 import {dateTime} from '../output/human.ts'
-import {quote} from '../secrets.ts'
-import {type ResponderAnswer, type Answerer, type RespondOptions, respond} from './responder.ts'
+import {type Answerer, type ResponderAnswer, type RespondOptions, respond} from './responder.ts'
 import {announce, Endpoint, SERVICE_GROUP} from './service.ts'
 
 type ServeOptions = Pick<RespondOptions, 'concurrent' | 'sleep' | 'signal' | 'interrupt' | 'onProblem' | 'onEnd'> & {

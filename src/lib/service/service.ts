@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {toJson} from '../json.ts'
+import {toJson} from '../base/json.ts'
 import type {HeaderList} from '../message/headers.ts'
 
 /** Description of a service instance (ADR-32). */

@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
 import {tryJson} from '../jetstream/api.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester, SILENCE_FACTOR} from '../message/requester.ts'
 import {goDuration} from '../output/human.ts'
-import {quote} from '../secrets.ts'
 import {conform, integers, texts} from '../system/conform.ts'
 import {SERVICE_GROUP} from './service.ts'
 

@@ -1,5 +1,5 @@
+import {UsageError} from '../base/errors.ts'
 import type {RunningProgram} from '../command.ts'
-import {UsageError} from '../errors.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 

@@ -1,7 +1,7 @@
+import {type FlagShape, flagTable, flagWord} from '../base/flag-words.ts'
 import type {RunningProgram, Topic} from '../command.ts'
-import {flagTableWithAliases} from '../flag-aliases.ts'
-import {type FlagShape, flagTable, flagWord} from '../flag-words.ts'
-import {globalFlags} from '../flags.ts'
+import {flagTableWithAliases} from '../flags/aliases.ts'
+import {globalFlags} from '../flags/flags.ts'
 
 /** What a command declares, from its help file. */
 type Declaration = {args?: {[name: string]: {multiple?: boolean}}; flags?: {[name: string]: FlagShape}}

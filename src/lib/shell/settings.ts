@@ -1,3 +1,6 @@
+import {UsageError} from '../base/errors.ts'
+import {type FlagShape, flagTable, flagWord, shownFlag} from '../base/flag-words.ts'
+import {isSecretName, MASK, maskSecrets, maskUrls} from '../base/secrets.ts'
 import {type Context, emptyContext, READ_ONLY, shellWord} from '../connection/context/context.ts'
 import {
   contextInUse,
@@ -8,11 +11,8 @@ import {
 } from '../connection/context/store.ts'
 import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
 import {nameServer} from '../connection/target.ts'
-import {UsageError} from '../errors.ts'
-import {readIfExists} from '../files.ts'
-import {type FlagShape, flagTable, flagWord, shownFlag} from '../flag-words.ts'
-import {globalFlags} from '../flags.ts'
-import {isSecretName, MASK, maskSecrets, maskUrls} from '../secrets.ts'
+import {globalFlags} from '../flags/flags.ts'
+import {readIfExists} from '../os/files.ts'
 
 const FLAGS = flagTable(globalFlags)
 

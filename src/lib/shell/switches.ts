@@ -1,5 +1,5 @@
+import {flagWord} from '../base/flag-words.ts'
 import type {RunningProgram} from '../command.ts'
-import {flagWord} from '../flag-words.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 

@@ -1,5 +1,5 @@
+import {UsageError} from '../base/errors.ts'
 import {shellWord} from '../connection/context/context.ts'
-import {UsageError} from '../errors.ts'
 
 /** A part of a word: text, or a variable that is not replaced yet. */
 type Piece = string | {variable: string}

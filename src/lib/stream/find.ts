@@ -1,7 +1,7 @@
 import {Condition} from '../expression/condition.ts'
 import {loadServerFields} from '../expression/server-types.ts'
 import {ANY, objectType} from '../expression/types.ts'
-import {count, duration, Flags, type Given, readPattern, text} from '../flags.ts'
+import {count, duration, Flags, type Given, readPattern, text} from '../flags/flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {listPeers} from '../jetstream/cluster-info.ts'
 import {describeMissing} from '../jetstream/pages.ts'

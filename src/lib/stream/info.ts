@@ -1,4 +1,4 @@
-import {type Integer, largest} from '../integers.ts'
+import {type Integer, largest} from '../base/integers.ts'
 import {ApiError} from '../jetstream/api.ts'
 import {clusterRows} from '../jetstream/cluster-info.ts'
 import {hostRows, ifPositive, limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'

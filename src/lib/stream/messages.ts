@@ -1,6 +1,7 @@
-import type {Printing} from '../bodies/printing.ts'
-import {count, Flags, type Given} from '../flags.ts'
-import {type Integer, least} from '../integers.ts'
+import {type Integer, least} from '../base/integers.ts'
+import type {Printing} from '../codecs/printing.ts'
+import {count, Flags, type Given} from '../flags/flags.ts'
+import type {Contradictions} from '../flags/usage.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {StoredMessage} from '../jetstream/read/get.ts'
 import {startOfLast} from '../jetstream/read/last.ts'
@@ -11,7 +12,6 @@ import {decodeHeaders, type HeaderList, type Message} from '../message/headers.t
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../message/record.ts'
 import {dateTime, duration} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
-import type {Contradictions} from '../usage.ts'
 import type {Delivered} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 

@@ -1,7 +1,7 @@
-import {type Integer, plus} from '../integers.ts'
+import {type Integer, plus} from '../base/integers.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
-import type {Span} from '../output/gate.ts'
 import {bytes, counted, number} from '../output/human.ts'
+import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 
 /** `12 streams with 4,312 messages (1.2 MiB)` */

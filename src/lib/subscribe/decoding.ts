@@ -1,4 +1,4 @@
-import type {Decoder} from '../bodies/decoder.ts'
+import type {Decoder} from '../codecs/decoder.ts'
 import type {Format} from '../message/format.ts'
 import type {OutputStream} from '../output/stream.ts'
 import {type Received, StreamWriter, Writer} from './writers.ts'

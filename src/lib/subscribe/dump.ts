@@ -1,9 +1,9 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
-import {CliError, ExitCode} from '../errors.ts'
-import {makeFolder, writeWhole} from '../files.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import type {Message} from '../message/headers.ts'
+import {makeFolder, writeWhole} from '../os/files.ts'
 import {type Received, StreamWriter, Writer} from './writers.ts'
 
 /** Messages may be private. */

@@ -1,10 +1,10 @@
-import {expression, printFlags} from '../bodies/flags.ts'
-import {UsageError} from '../errors.ts'
-import {count, duration, emptyIsNone, Flags, type Given, sequence, text, withFallbacks} from '../flags.ts'
+import {UsageError} from '../base/errors.ts'
+import {expression, printFlags} from '../codecs/flags.ts'
+import {count, duration, emptyIsNone, Flags, type Given, sequence, text, withFallbacks} from '../flags/flags.ts'
+import {atMostOne, type Contradictions} from '../flags/usage.ts'
 import {splitCommand} from '../message/program.ts'
 import {checkQueue, checkSubject} from '../message/subject.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
-import {atMostOne, type Contradictions} from '../usage.ts'
 
 /** Flags that say where in a stream to begin. */
 const starts = {

@@ -1,7 +1,7 @@
-import {type Span, styled} from '../output/gate.ts'
 import {bytes, number} from '../output/human.ts'
 import {LiveScreen} from '../output/live-screen.ts'
 import {plot, plotCapacity} from '../output/plot.ts'
+import {type Span, styled} from '../output/sanitize.ts'
 import {write} from '../output/stdout.ts'
 import {renderTable} from '../output/table.ts'
 import {columns, rows} from '../output/terminal.ts'

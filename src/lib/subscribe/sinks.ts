@@ -1,10 +1,10 @@
-import type {Printing} from '../bodies/printing.ts'
+import type {Printing} from '../codecs/printing.ts'
 import type {Acknowledger} from '../jetstream/consume/acknowledger.ts'
 import type {OutputStream} from '../output/stream.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
 import type {ReportResult} from './report.ts'
-import {AcknowledgingWriter, JsonWriter, RawWriter, type MessageSink, TextWriter, type Writer} from './writers.ts'
+import {AcknowledgingWriter, JsonWriter, type MessageSink, RawWriter, TextWriter, type Writer} from './writers.ts'
 
 const DEFAULT_TOP = 10
 

@@ -1,8 +1,8 @@
-import {CliError, ExitCode} from '../errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {Translation} from '../message/program.ts'
 import {counted} from '../output/human.ts'
 import type {Frame} from '../wire/scanner.ts'
-import {type Details, type Received, type MessageSink, toReceived, type Writer} from './writers.ts'
+import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
 
 /** Receiving pauses when this many bytes wait for the program. */
 const QUEUE_BYTES = 4 * 1024 * 1024

@@ -1,6 +1,6 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
 import type {Acknowledger} from '../jetstream/consume/acknowledger.ts'
-import {toJson} from '../json.ts'
 import {decodeHeaders, type Message, omittedSize} from '../message/headers.ts'
 import {encodeRecord, type MessageRecord, type PrintedParts, renderMessage, toRecord} from '../message/record.ts'
 import {dateTime, goDuration} from '../output/human.ts'

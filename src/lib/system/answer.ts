@@ -1,4 +1,4 @@
-import type {Integer} from '../integers.ts'
+import type {Integer} from '../base/integers.ts'
 import {isObject, type Json, tryJson} from '../jetstream/api.ts'
 import {conform} from './conform.ts'
 

@@ -1,4 +1,4 @@
-import {parseJson} from '../json.ts'
+import {parseJson} from '../base/json.ts'
 import type {Fault} from './answer.ts'
 import {conform} from './conform.ts'
 

@@ -1,19 +1,19 @@
 import {promisify} from 'node:util'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
-import {CliError, NotFoundError} from '../errors.ts'
-import {toJson} from '../json.ts'
-import {quote} from '../secrets.ts'
+import {CliError, NotFoundError} from '../base/errors.ts'
+import {toJson} from '../base/json.ts'
+import {quote} from '../base/secrets.ts'
 import {type Answer, type Fault, isFault, readAnswer} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
 import {answersOfAccount, archivedConnections, askStatistics} from './archived-answers.ts'
 import {
   describeFaults,
+  type EndpointKind,
   isSelected,
   KINDS,
-  type EndpointKind,
   noSuchServer,
-  type RequestOutcome,
   type Question,
+  type RequestOutcome,
   type ServerSelection,
   type Servers,
   withAccountId,

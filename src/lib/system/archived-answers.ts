@@ -1,11 +1,11 @@
-import {NotFoundError} from '../errors.ts'
-import type {Integer} from '../integers.ts'
+import {NotFoundError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
 import {isObject, type Json, tryJson} from '../jetstream/api.ts'
-import {toJson} from '../json.ts'
 import {type Answer, isFault, readAnswer, type ServerInfo} from './answer.ts'
 import {toFolderName} from './archive-format.ts'
 import {conform, conformEach, integers, pick} from './conform.ts'
-import {KINDS, type EndpointKind, type RequestOutcome, type Question, type Servers} from './servers.ts'
+import {type EndpointKind, KINDS, type Question, type RequestOutcome, type Servers} from './servers.ts'
 
 /** The location of an account's data in an archive: `capture/accounts/APP/servers/`, `account_connections`. */
 type Place = {

@@ -1,5 +1,5 @@
-import {emptyIsNone, Flags, filterFlag, text, valueFlag} from '../flags.ts'
-import {parseDuration} from '../units.ts'
+import {parseDuration} from '../base/units.ts'
+import {emptyIsNone, Flags, filterFlag, text, valueFlag} from '../flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>
@@ -11,7 +11,15 @@ export const selection = {
   tags: tagsFlag('Only servers with this tag (repeatable: all must match)'),
 }
 
-export const selected = ({host, cluster, tags}: {host?: string; cluster?: string; tags?: string[]}): ServerSelection => ({
+export const selected = ({
+  host,
+  cluster,
+  tags,
+}: {
+  host?: string
+  cluster?: string
+  tags?: string[]
+}): ServerSelection => ({
   name: host,
   cluster,
   tags,

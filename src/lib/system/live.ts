@@ -1,26 +1,26 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {readInteger} from '../base/integers.ts'
+import {toJson} from '../base/json.ts'
+import {after} from '../base/timer.ts'
 import {isRefusal} from '../connection/flush.ts'
-import {CliError, ExitCode} from '../errors.ts'
-import {readInteger} from '../integers.ts'
-import {toJson} from '../json.ts'
 import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {goDuration} from '../output/human.ts'
-import {after} from '../timer.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {type Answer, type Fault, isFault, readAnswer, type ServerInfo} from './answer.ts'
 import {askServer, isBeyondEnd, nextPage} from './requests.ts'
 import {
   describeFaults,
+  getRequestSubject,
   isSelected,
   KINDS,
   noSuchServer,
   noSystemAccount,
-  type RequestOutcome,
   type Question,
+  type RequestOutcome,
   type ServerSelection,
   type Servers,
-  getRequestSubject,
   withAccountId,
   withSelection,
 } from './servers.ts'
@@ -49,7 +49,11 @@ export class LiveServers implements Servers {
     return new Broadcast(this.nc, this.timeout, translated, read).run()
   }
 
-  private async askOne(server: ServerInfo, question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+  private async askOne(
+    server: ServerInfo,
+    question: Question,
+    read: (answer: Answer) => void,
+  ): Promise<RequestOutcome> {
     const faults: Fault[] = []
     for await (const answer of askServer(this.nc, server, question, this.timeout)) {
       if (isFault(answer)) faults.push(answer)
@@ -268,9 +272,12 @@ class Broadcast {
         this.active - known.length,
       )
     checkLiveness(this.nc)
-    return new CliError(`no server answered on ${getRequestSubject(this.question.kind)} within ${goDuration(this.timeout)}`, {
-      exitCode: ExitCode.Timeout,
-      hint: 'raise --timeout to wait longer',
-    })
+    return new CliError(
+      `no server answered on ${getRequestSubject(this.question.kind)} within ${goDuration(this.timeout)}`,
+      {
+        exitCode: ExitCode.Timeout,
+        hint: 'raise --timeout to wait longer',
+      },
+    )
   }
 }

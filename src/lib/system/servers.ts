@@ -1,5 +1,5 @@
-import {forEachConcurrently} from '../concurrent.ts'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../errors.ts'
+import {forEachConcurrently} from '../base/concurrent.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
 import {counted} from '../output/human.ts'
 import {type Answer, type Fault, NO_ANSWER, type ServerInfo, UNNAMED} from './answer.ts'
 import {conform} from './conform.ts'
@@ -31,7 +31,8 @@ export const KINDS = {
 export type KindFacts = {file: string; subject?: string; list?: string; total?: string}
 export type EndpointKind = keyof typeof KINDS
 
-export const getRequestSubject = (kind: EndpointKind): string => (KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
+export const getRequestSubject = (kind: EndpointKind): string =>
+  (KINDS[kind] as KindFacts).subject ?? `$SYS.REQ.SERVER.PING.${kind}`
 
 /** Selects the servers that match all of these. */
 export type ServerSelection = {
@@ -78,7 +79,10 @@ export type Servers = {
   ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome>
 }
 
-export async function collectAnswers(servers: Servers, question: Question): Promise<RequestOutcome & {answers: Answer[]}> {
+export async function collectAnswers(
+  servers: Servers,
+  question: Question,
+): Promise<RequestOutcome & {answers: Answer[]}> {
   const answers: Answer[] = []
   return {...(await servers.ask(question, (answer) => answers.push(answer))), answers}
 }

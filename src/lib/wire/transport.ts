@@ -4,7 +4,7 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {checkInfo, ServerFault} from './fault.ts'
-import {formatAddress, isWebSocket, type Route, requestUrl, type SocksProxy, type ConnectStage} from './server.ts'
+import {type ConnectStage, formatAddress, isWebSocket, type Route, requestUrl, type SocksProxy} from './server.ts'
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
 const READ_BYTES = 256 * 1024

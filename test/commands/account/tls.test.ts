@@ -4,10 +4,10 @@ import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {beforeAll, expect, test} from 'vitest'
 import {readStaple} from '../../../src/lib/account/certificates.ts'
-import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../../support/certs.ts'
-import {type Nats, nats} from '../../support/cli.ts'
+import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../../support/fixtures/certs.ts'
 import {atEnd} from '../../support/lifetime.ts'
-import {startServer} from '../../support/server.ts'
+import {type Nats, nats} from '../../support/run/cli.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 let authority: Authority
 let certificate: Certificate

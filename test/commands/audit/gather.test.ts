@@ -5,11 +5,11 @@ import {promisify} from 'node:util'
 import {gunzipSync} from 'node:zlib'
 import {beforeAll, expect, test} from 'vitest'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
-import {operatorAuth, secretFile} from '../../support/auth.ts'
-import {connectTo, until} from '../../support/client.ts'
+import {operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/server.ts'
-import {type System, startSystem} from '../../support/system.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+import {type System, startSystem} from '../../support/servers/system.ts'
 
 let system: System
 const folder = temporaryFolder()

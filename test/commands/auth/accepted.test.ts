@@ -5,11 +5,11 @@ import {credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import type {Claims} from '../../../src/lib/auth/claims.ts'
 import {readJwt, signJwt} from '../../../src/lib/auth/jwt.ts'
-import {extractKey, newKey, getSeed} from '../../../src/lib/auth/nkeys.ts'
-import {place, saying, signOld} from '../../support/auth-store.ts'
-import {connectTo, until} from '../../support/client.ts'
+import {extractKey, getSeed, newKey} from '../../../src/lib/auth/nkeys.ts'
+import {place, saying, signOld} from '../../support/fixtures/auth-store.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {freePorts, startServer} from '../../support/server.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {freePorts, startServer} from '../../support/servers/server.ts'
 
 /** Functions that write JWTs and seeds to a store, as other tools do. */
 function toolFor({file}: ReturnType<typeof place>) {
@@ -87,7 +87,7 @@ test('tags are in lower case, and those of earlier releases are found in any cas
   const tool = toolFor(store)
   const path = 'stores/O/accounts/A/users/u.jwt'
   tool.change(path, {tags: ['Team:Blue', 'Old']}, tool.key(tool.read(path).iss))
-  const {stdout} = await (await import('../../support/cli.ts')).nats('auth check', store.options)
+  const {stdout} = await (await import('../../support/run/cli.ts')).nats('auth check', store.options)
   expect(stdout).toContain('user u of A: Team:Blue, Old')
   await run('auth user edit u A --no-tags old')
   expect(await tagsOf()).toEqual(['team:blue'])

@@ -3,12 +3,12 @@ import {join} from 'node:path'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {cacheFolder} from '../../../src/lib/local-server/find.ts'
-import {place} from '../../support/auth-store.ts'
-import {type AuthFixture, createAuthFixture} from '../../support/auth-world.ts'
-import {nats} from '../../support/cli.ts'
-import {connectTo, until} from '../../support/client.ts'
+import {type AuthFixture, createAuthFixture} from '../../support/fixtures/auth-examples.ts'
+import {place} from '../../support/fixtures/auth-store.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {freePorts, startServer} from '../../support/server.ts'
+import {nats} from '../../support/run/cli.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {freePorts, startServer} from '../../support/servers/server.ts'
 
 /** A server of the newest version. A test changes only accounts and settings that later tests do not need. */
 let shared: AuthFixture

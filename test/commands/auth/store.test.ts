@@ -1,9 +1,9 @@
 import {chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {place, saying} from '../../support/auth-store.ts'
-import {type Nats, nats} from '../../support/cli.ts'
-import {until} from '../../support/client.ts'
+import {place, saying} from '../../support/fixtures/auth-store.ts'
+import {type Nats, nats} from '../../support/run/cli.ts'
+import {until} from '../../support/servers/client.ts'
 
 describe('the store', () => {
   test('has the folders, the contents and the file modes of nsc', async () => {

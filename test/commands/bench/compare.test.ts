@@ -2,10 +2,10 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
-import {createResult, createRun, tail} from '../../support/bench-results.ts'
-import {nats} from '../../support/cli.ts'
+import {createResult, createRun, tail} from '../../support/fixtures/bench-results.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/refusals.ts'
+import {nats} from '../../support/run/cli.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
 
 const requests = (rates: number[], median = 1) =>
   createResult(

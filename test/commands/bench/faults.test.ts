@@ -1,9 +1,9 @@
 import {describe, expect, onTestFinished, test} from 'vitest'
-import {type Benchmark, bench, readBenchmark} from '../../support/bench.ts'
-import type {Running} from '../../support/cli.ts'
-import {connectTo, until} from '../../support/client.ts'
-import {freePorts, startCluster, startServer} from '../../support/server.ts'
-import {subscribed} from '../../support/subscribing.ts'
+import {type Benchmark, bench, readBenchmark} from '../../support/run/bench.ts'
+import type {Running} from '../../support/run/cli.ts'
+import {subscribed} from '../../support/run/subscribing.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {freePorts, startCluster, startServer} from '../../support/servers/server.ts'
 
 const server = await startServer({
   jetstream: true,

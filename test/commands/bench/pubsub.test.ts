@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectRate} from '../../support/bench.ts'
-import {connectTo} from '../../support/client.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer} from '../../support/server.ts'
+import {bench, counts, expectRate} from '../../support/run/bench.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const {nats, url} = await startServer()
 const client = await connectTo(url)

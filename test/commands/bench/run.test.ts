@@ -2,12 +2,12 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
-import {ROOT} from '../../support/build.ts'
-import type {Options} from '../../support/cli.ts'
-import {connectTo} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer} from '../../support/server.ts'
+import {ROOT} from '../../support/program/build.ts'
+import type {Options} from '../../support/run/cli.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

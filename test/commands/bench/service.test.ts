@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectRate, readBenchmark} from '../../support/bench.ts'
-import {connectTo} from '../../support/client.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer} from '../../support/server.ts'
-import {subscribed} from '../../support/subscribing.ts'
+import {bench, counts, expectRate, readBenchmark} from '../../support/run/bench.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {subscribed} from '../../support/run/subscribing.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats, url} = server

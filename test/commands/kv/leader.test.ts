@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/client.ts'
-import {startCluster} from '../../support/server.ts'
+import {connectTo, until} from '../../support/servers/client.ts'
+import {startCluster} from '../../support/servers/server.ts'
 
 const cluster = await startCluster(3)
 const client = await connectTo(cluster.url)

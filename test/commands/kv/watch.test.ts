@@ -1,11 +1,11 @@
 import {Kvm} from '@nats-io/kv'
 import {headers} from '@nats-io/transport-node'
 import {beforeAll, expect, test} from 'vitest'
-import {nats as program} from '../../support/cli.ts'
-import {type Client, connectTo, until} from '../../support/client.ts'
-import {startDisconnectingProxy} from '../../support/cutter.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer, type TestServer} from '../../support/server.ts'
+import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
+import {nats as program} from '../../support/run/cli.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import {startServer, type TestServer} from '../../support/servers/server.ts'
 
 const objects = (text: string) =>
   text
@@ -223,7 +223,9 @@ test('kv watch has one consumer after 15 reconnections, and none at the end', as
   const kv = await kvm.create('OFTEN')
   await kv.put('a', '1')
   // The command reconnects to another URL at once, but waits before it reconnects to the same one.
-  const cutters = await Promise.all(Array.from({length: 5}, () => startDisconnectingProxy(server, {bytes: 3_000, times: 15})))
+  const cutters = await Promise.all(
+    Array.from({length: 5}, () => startDisconnectingProxy(server, {bytes: 3_000, times: 15})),
+  )
   const url = cutters.map((cutter) => cutter.url).join(',')
   const watching = nats.start('kv watch OFTEN --json', {env: {NATS_URL: url}, timeout: 110_000})
   let i = 0

@@ -2,11 +2,11 @@ import {randomBytes} from 'node:crypto'
 import {existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {until} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {objectsOn, sha256} from '../../support/objects.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer} from '../../support/server.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {until} from '../../support/servers/client.ts'
+import {objectsOn, sha256} from '../../support/servers/objects.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

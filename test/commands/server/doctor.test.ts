@@ -4,14 +4,14 @@ import {CHECKS, diagnose, readWholeSystem} from '../../../src/lib/diagnosis/doct
 import type {ServerInfo} from '../../../src/lib/system/answer.ts'
 import {LiveServers} from '../../../src/lib/system/live.ts'
 import type {Servers} from '../../../src/lib/system/servers.ts'
-import {certificateAuthority, tlsConfig} from '../../support/certs.ts'
-import {nats} from '../../support/cli.ts'
-import {type Client, connectTo, until} from '../../support/client.ts'
-import {finds} from '../../support/doctor.ts'
+import {certificateAuthority, tlsConfig} from '../../support/fixtures/certs.ts'
 import {atEnd} from '../../support/lifetime.ts'
-import {NOWHERE} from '../../support/nowhere.ts'
-import {startServer} from '../../support/server.ts'
-import {type System, startSystem} from '../../support/system.ts'
+import {nats} from '../../support/run/cli.ts'
+import {finds} from '../../support/run/doctor.ts'
+import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import {NOWHERE} from '../../support/servers/nowhere.ts'
+import {startServer} from '../../support/servers/server.ts'
+import {type System, startSystem} from '../../support/servers/system.ts'
 
 // A system with many problems. The old server is not in the cluster, because a JetStream leader of 2.10 adds removed
 // members again.

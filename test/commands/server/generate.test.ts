@@ -3,11 +3,11 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {createServer} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {certificateAuthority} from '../../support/certs.ts'
-import {nats} from '../../support/cli.ts'
+import {certificateAuthority} from '../../support/fixtures/certs.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {installedServer, type ServerVersion} from '../../support/servers.ts'
+import {nats} from '../../support/run/cli.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {installedServer, type ServerVersion} from '../../support/servers/versions.ts'
 
 const SERVERS = await Promise.all((['2.9', '2.10', 'newest'] satisfies ServerVersion[]).map(installedServer))
 const env = {NATS_SERVER_BIN: SERVERS[2]!}

@@ -3,10 +3,10 @@ import {readdir, symlink} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {serverVersion} from '../../../src/lib/local-server/find.ts'
-import {nats} from '../../support/cli.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {packRelease, serveRelease} from '../../support/releases.ts'
-import {freePorts} from '../../support/server.ts'
+import {nats} from '../../support/run/cli.ts'
+import {packRelease, serveRelease} from '../../support/servers/releases.ts'
+import {freePorts} from '../../support/servers/server.ts'
 
 const release = await packRelease()
 const path = temporaryFolder()

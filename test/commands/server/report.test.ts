@@ -1,10 +1,10 @@
 import {connect as dial} from 'node:net'
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
-import {connectTo} from '../../support/client.ts'
 import {atEnd} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {startServer} from '../../support/server.ts'
-import {ACCOUNTS, type System, startSystem} from '../../support/system.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
 
 let system: System
 

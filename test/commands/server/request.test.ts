@@ -1,11 +1,11 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type Client, connectTo, until} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/refusals.ts'
-import {freePorts, startServer} from '../../support/server.ts'
-import {type System, startSystem} from '../../support/system.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
+import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import {freePorts, startServer} from '../../support/servers/server.ts'
+import {type System, startSystem} from '../../support/servers/system.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
 type Data = any

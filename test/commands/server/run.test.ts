@@ -4,10 +4,10 @@ import {join} from 'node:path'
 import {jetstreamManager} from '@nats-io/jetstream'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {nats, type Options} from '../../support/cli.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {freePorts, startServer} from '../../support/server.ts'
-import {installedServer} from '../../support/servers.ts'
+import {nats, type Options} from '../../support/run/cli.ts'
+import {freePorts, startServer} from '../../support/servers/server.ts'
+import {installedServer} from '../../support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
 

@@ -3,10 +3,10 @@ import {join} from 'node:path'
 import {beforeAll, describe, expect, test, vi} from 'vitest'
 import {Poller} from '../../../src/lib/server/watch.ts'
 import {LiveServers} from '../../../src/lib/system/live.ts'
-import type {Running} from '../../support/cli.ts'
-import {connectTo} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {type System, startSystem} from '../../support/system.ts'
+import type {Running} from '../../support/run/cli.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {type System, startSystem} from '../../support/servers/system.ts'
 
 let system: System
 

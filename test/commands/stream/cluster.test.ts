@@ -5,7 +5,7 @@ import {countLeaders} from '../../../src/lib/jetstream/balance.ts'
 import {stepDown} from '../../../src/lib/jetstream/cluster-info.ts'
 import {streamGroup, streamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {startCluster} from '../../support/server.ts'
+import {startCluster} from '../../support/servers/server.ts'
 
 const STREAMS = ['B1', 'B2', 'B3', 'B4', 'B5', 'B6']
 

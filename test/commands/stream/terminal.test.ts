@@ -3,10 +3,10 @@ import {join} from 'node:path'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import type {Running} from '../../support/cli.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {NOWHERE} from '../../support/nowhere.ts'
-import {startServer} from '../../support/server.ts'
+import type {Running} from '../../support/run/cli.ts'
+import {NOWHERE} from '../../support/servers/nowhere.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const connection = await connect({servers: url})

@@ -2,8 +2,8 @@ import {describe, expect, test} from 'vitest'
 import type {Claims} from '../../../src/lib/auth/claims.ts'
 import {readJwt, signJwt} from '../../../src/lib/auth/jwt.ts'
 import {newKey} from '../../../src/lib/auth/nkeys.ts'
-import {CliError} from '../../../src/lib/errors.ts'
-import {signOld} from '../../support/auth-store.ts'
+import {CliError} from '../../../src/lib/base/errors.ts'
+import {signOld} from '../../support/fixtures/auth-store.ts'
 
 const [operator, account, user] = [newKey('operator'), newKey('account'), newKey('user')]
 const claims: Claims<{limits?: object}> = {

@@ -2,13 +2,13 @@ import {createPair, fromSeed} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
 import nacl from '../../../scripts/slim/nacl.cjs'
 import {
+  createKeyFromBytes,
+  extractKey,
+  getSeed,
   KEY_KINDS,
   type KeyKind,
-  createKeyFromBytes,
   keyFromEntropy,
-  extractKey,
   kindOfKey,
-  getSeed,
   vanityKey,
 } from '../../../src/lib/auth/nkeys.ts'
 

@@ -1,13 +1,13 @@
 import {describe, expect, test} from 'vitest'
-import {estimate} from '../../../src/lib/bench/agent/agent-crew.ts'
+import {estimate} from '../../../src/lib/bench/agent/agent-group.ts'
 import {parseAgents} from '../../../src/lib/bench/agent/agents.ts'
 import {estimateLoad, refusal} from '../../../src/lib/bench/agent/limits.ts'
 import {checkFacts, type Offer, readOffer} from '../../../src/lib/bench/agent/offer.ts'
+import {createPlan} from '../../../src/lib/bench/create-plan.ts'
 import type {BenchOptions} from '../../../src/lib/bench/flags.ts'
-import {type BenchmarkPlan, KINDS, type BenchKindName, kinds} from '../../../src/lib/bench/kinds/index.ts'
-import {createPlan} from '../../../src/lib/bench/plan-of.ts'
+import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '../../../src/lib/bench/kinds/index.ts'
 import type {AgentFacts, Run} from '../../../src/lib/bench/result.ts'
-import {getRunDuration, createRunOrder, countPoolMessages, assignRoles, within} from '../../../src/lib/bench/shares.ts'
+import {assignRoles, countPoolMessages, createRunOrder, getRunDuration, within} from '../../../src/lib/bench/shares.ts'
 import {listWarnings} from '../../../src/lib/bench/totals.ts'
 import {readWords} from '../../../src/lib/bench/words.ts'
 
@@ -105,7 +105,8 @@ describe('jobs from coordinators', () => {
 })
 
 describe('limits', () => {
-  const rate = (kind: BenchKindName, options: BenchOptions, clients: number[]) => estimateLoad(plan(kind, options), clients).rate
+  const rate = (kind: BenchKindName, options: BenchOptions, clients: number[]) =>
+    estimateLoad(plan(kind, options), clients).rate
 
   test('the rate is the sum over the sending clients', () => {
     expect(rate('pub', {throughput: 900, clients: 3}, [0, 1])).toBe(600)
@@ -214,5 +215,8 @@ test('a warm-up has its own duration, and no number of messages', () => {
     {number: -1, shares: [{count: Infinity}]},
     100,
   ])
-  expect([createRunOrder(both, 0, roles), getRunDuration(both, 0)]).toMatchObject([{number: 0, shares: [{count: 10}]}, 500])
+  expect([createRunOrder(both, 0, roles), getRunDuration(both, 0)]).toMatchObject([
+    {number: 0, shares: [{count: 10}]},
+    500,
+  ])
 })

@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
 import {commandLine} from '../../../src/lib/bench/command.ts'
 import {KINDS, kinds} from '../../../src/lib/bench/kinds/index.ts'
-import {globalFlags} from '../../../src/lib/flags.ts'
-import {commands} from '../../support/build.ts'
+import {globalFlags} from '../../../src/lib/flags/flags.ts'
+import {commands} from '../../support/program/build.ts'
 
 const commandOf = (kind: string) => commands.find(({id}) => id === `bench:${kind.replaceAll(' ', ':')}`)
 

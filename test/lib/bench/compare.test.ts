@@ -3,9 +3,9 @@ import {check, explain, parseAssertion} from '../../../src/lib/bench/compare/ass
 import {computeDifference, groupResults, listComparisonWarnings} from '../../../src/lib/bench/compare/compare.ts'
 import {findProblem} from '../../../src/lib/bench/compare/read.ts'
 import {KINDS} from '../../../src/lib/bench/kinds/index.ts'
-import {summarizeFigure, medianRun} from '../../../src/lib/bench/report/figures.ts'
+import {medianRun, summarizeFigure} from '../../../src/lib/bench/report/figures.ts'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
-import {createLatency, createResult, createRun, tail} from '../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail} from '../../support/fixtures/bench-results.ts'
 
 /** A result whose runs have these rates. */
 const rated = (...rates: number[]) =>
@@ -89,7 +89,10 @@ describe('warnings of a comparison', () => {
   test('report other plans, servers and machines, but not other names or numbers of runs', () => {
     const stream = {storage: 'file', num_replicas: 1, name: 'A'}
     const first = createResult('pub', undefined, {plan: {subject: 'a'}, stream})
-    const same = createResult('pub', [createRun([{}]), createRun([{}])], {plan: {subject: 'b'}, stream: {...stream, name: 'B'}})
+    const same = createResult('pub', [createRun([{}]), createRun([{}])], {
+      plan: {subject: 'b'},
+      stream: {...stream, name: 'B'},
+    })
     expect(doubts(first, same)).toEqual([])
     const other = createResult('pub', undefined, {plan: {size: 1024}, stream: {...stream, num_replicas: 3}})
     other.server.version = '2.10.0'

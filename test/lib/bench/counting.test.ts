@@ -1,28 +1,28 @@
 import {describe, expect, test} from 'vitest'
+import {CliError} from '../../../src/lib/base/errors.ts'
 import type {BenchmarkPlan} from '../../../src/lib/bench/kinds/index.ts'
 import type {Run} from '../../../src/lib/bench/result.ts'
 import {Latencies, mergeLatencies, sharedCounters, Tally} from '../../../src/lib/bench/tally.ts'
 import {
-  isIncomplete,
   combineRun,
-  spread,
-  TimelineRecorder,
-  sumReports,
   findFailure,
+  isIncomplete,
   listWarnings,
+  spread,
+  sumReports,
+  TimelineRecorder,
 } from '../../../src/lib/bench/totals.ts'
 import {
-  SendTimes,
-  readIndex,
   isStamp,
-  readPublisher,
   ReceivedNumbers,
-  runNumber,
+  readIndex,
+  readPublisher,
   readTime,
+  runNumber,
+  SendTimes,
   writeStamp,
 } from '../../../src/lib/bench/workload/messages.ts'
 import {MessagePool} from '../../../src/lib/bench/workload/workload.ts'
-import {CliError} from '../../../src/lib/errors.ts'
 
 const counters = (clients: number) => new Float64Array(sharedCounters(clients))
 const PUBLISHER = {client: 0, role: 'publisher'} as const

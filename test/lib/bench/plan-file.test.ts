@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
+import {createPlan} from '../../../src/lib/bench/create-plan.ts'
 import {readPlan} from '../../../src/lib/bench/plan-file/read.ts'
 import {Rendezvous} from '../../../src/lib/bench/plan-file/run.ts'
-import {createPlan} from '../../../src/lib/bench/plan-of.ts'
 import {readWords} from '../../../src/lib/bench/words.ts'
 
 const read = (text: string) => readPlan(text, 'plan.yaml')
@@ -46,7 +46,8 @@ stages:
       - {kind: js consume, acks: all, doubleack: false, filter: [a, b.*]}
       - {kind: kv put, randomize: 5, size: 1k}
 `)
-    for (const {plan, words} of stage!.jobs) expect(createPlan(plan.kind, await readWords(plan.kind, words))).toEqual(plan)
+    for (const {plan, words} of stage!.jobs)
+      expect(createPlan(plan.kind, await readWords(plan.kind, words))).toEqual(plan)
   })
 
   test('reads values like flags, not like YAML', async () => {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {clock, Pace, sleep, until, whenAborted} from '../../../src/lib/bench/clock.ts'
-import {type BenchmarkPlan, KINDS, type BenchKindName} from '../../../src/lib/bench/kinds/index.ts'
+import {type BenchKindName, type BenchmarkPlan, KINDS} from '../../../src/lib/bench/kinds/index.ts'
 import {assignRoles, assignShares} from '../../../src/lib/bench/shares.ts'
 import {MAX_SUBJECTS, subjectOrder} from '../../../src/lib/bench/subjects.ts'
 

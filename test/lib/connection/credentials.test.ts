@@ -4,7 +4,7 @@ import {expect, test} from 'vitest'
 import {chooseLogin} from '../../../src/lib/connection/auth.ts'
 import {signer} from '../../../src/lib/connection/credentials.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
-import {operatorAuth} from '../../support/auth.ts'
+import {operatorAuth} from '../../support/fixtures/auth.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 
 test.each(['jwt', 'creds'] as const)('a renewed %s file is used for the next login', async (kind) => {

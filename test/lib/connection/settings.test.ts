@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {resolveSettings, type Settings, describeSource, textSettings} from '../../../src/lib/connection/settings.ts'
+import {describeSource, resolveSettings, type Settings, textSettings} from '../../../src/lib/connection/settings.ts'
 import {formatUrl} from '../../../src/lib/wire/server.ts'
 
 const context = (values: object) => ({name: 'dev', context: values as Record<string, unknown>})

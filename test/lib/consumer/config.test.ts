@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {buildConsumer, newConsumer} from '../../../src/lib/consumer/config/build.ts'
 import {type ConsumerOptions, contradictions} from '../../../src/lib/consumer/config/flags.ts'
+import {refuseContradictions} from '../../../src/lib/flags/usage.ts'
 import type {ConsumerConfig} from '../../../src/lib/jetstream/consumers.ts'
-import {refuseContradictions} from '../../../src/lib/usage.ts'
 
 const NOW = new Date('2026-11-21T21:18:45.500Z')
 const SECOND = 1e9

@@ -2,17 +2,17 @@ import {expect, test} from 'vitest'
 import {checkReplicas, checkUsage} from '../../../src/lib/diagnosis/check/jetstream.ts'
 import {renderMetrics} from '../../../src/lib/diagnosis/check/prometheus.ts'
 import {renderNagios, renderNagiosSummary} from '../../../src/lib/diagnosis/check/render.ts'
-import {type CheckResult, findWorstLevel, type CheckTarget} from '../../../src/lib/diagnosis/check/run.ts'
+import {type CheckResult, type CheckTarget, findWorstLevel} from '../../../src/lib/diagnosis/check/run.ts'
 import {checkServer, type Demands, meta, type ServerLimits} from '../../../src/lib/diagnosis/check/servers.ts'
 import {readVariables} from '../../../src/lib/diagnosis/servers.ts'
 import {
-  type Level,
-  readLimits,
-  type Measure,
   type CheckStatus,
+  type CheckVerdict,
+  type Level,
+  type Measure,
+  readLimits,
   seconds,
   timed,
-  type CheckVerdict,
 } from '../../../src/lib/diagnosis/status.ts'
 import type {AccountInfo} from '../../../src/lib/jetstream/requirements.ts'
 import {readStreamInfo, type StreamInfo} from '../../../src/lib/jetstream/streams.ts'
@@ -264,7 +264,9 @@ test.each<[Level[], Level]>([
   [['ok', 'unknown'], 'unknown'],
   [['unknown', 'warning', 'ok'], 'warning'],
   [['warning', 'critical', 'unknown'], 'critical'],
-])('%j is %s', (levels, worst) => expect(findWorstLevel(levels.map((level): CheckStatus => ({level, text: ''})))).toBe(worst))
+])('%j is %s', (levels, worst) =>
+  expect(findWorstLevel(levels.map((level): CheckStatus => ({level, text: ''})))).toBe(worst),
+)
 
 /** A hub and a leaf node whose clusters share one system account. */
 const servers: Pick<Servers, 'ask'> = {

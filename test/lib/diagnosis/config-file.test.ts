@@ -1,11 +1,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {NotFoundError} from '../../../src/lib/base/errors.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {readChecks} from '../../../src/lib/diagnosis/check/config-file.ts'
-import {NotFoundError} from '../../../src/lib/errors.ts'
-import {ROOT} from '../../support/build.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {ROOT} from '../../support/program/build.ts'
 
 /** Reads checks. Only the context prod exists. */
 const read = (text: string) => {

@@ -1,7 +1,13 @@
 import {expect, test} from 'vitest'
 import {sameConnection} from '../../../src/lib/diagnosis/lint/lint.ts'
 import {findProblems, RULES, type StreamRule} from '../../../src/lib/diagnosis/lint/rules.ts'
-import {CONSUMER, type LintProblem, type LintSetup, STREAM, createLintSetup} from '../../../src/lib/diagnosis/lint/setup.ts'
+import {
+  CONSUMER,
+  createLintSetup,
+  type LintProblem,
+  type LintSetup,
+  STREAM,
+} from '../../../src/lib/diagnosis/lint/setup.ts'
 import type {StreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {pick} from '../../../src/lib/system/conform.ts'
 

@@ -4,9 +4,9 @@ import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {abandonedChunks} from '../../../src/lib/diagnosis/lint/streams.ts'
 import {createApi} from '../../../src/lib/jetstream/api.ts'
 import {streamInfo} from '../../../src/lib/jetstream/streams.ts'
-import {connectTo} from '../../support/client.ts'
 import {atEnd} from '../../support/lifetime.ts'
-import {startServer} from '../../support/server.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 test('chunks without an object are abandoned after a day', async () => {
   const {nats, url} = await startServer({jetstream: true})

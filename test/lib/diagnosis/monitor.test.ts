@@ -1,12 +1,12 @@
 import {describe, expect, test} from 'vitest'
+import type {Integer} from '../../../src/lib/base/integers.ts'
 import {
   type ConsumerThresholds,
   monitorConsumer,
   monitorStream,
   type StreamThresholds,
 } from '../../../src/lib/diagnosis/monitor.ts'
-import {judge, type Level, type CheckLimits} from '../../../src/lib/diagnosis/status.ts'
-import type {Integer} from '../../../src/lib/integers.ts'
+import {type CheckLimits, judge, type Level} from '../../../src/lib/diagnosis/status.ts'
 import {readConsumer} from '../../../src/lib/jetstream/consumers.ts'
 import {readStreamInfo} from '../../../src/lib/jetstream/streams.ts'
 

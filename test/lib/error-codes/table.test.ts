@@ -2,10 +2,10 @@ import {headers, type MsgHdrs} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import {interpret} from '../../../src/argv.ts'
 import {entryFaults, readErrorCodes} from '../../../src/lib/error-codes/table.ts'
-import {commands, globalFlags, index} from '../../support/build.ts'
-import {connectTo} from '../../support/client.ts'
-import {startServer} from '../../support/server.ts'
-import {splitWords} from '../../support/shell-words.ts'
+import {commands, globalFlags, index} from '../../support/program/build.ts'
+import {splitWords} from '../../support/run/shell-words.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const codes = readErrorCodes()
 const SECOND = 1_000_000_000

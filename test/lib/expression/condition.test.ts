@@ -6,7 +6,7 @@ import {FUNCTIONS} from '../../../src/lib/expression/functions.ts'
 import {HEADERS, HeaderFields} from '../../../src/lib/expression/headers.ts'
 import {loadServerFields} from '../../../src/lib/expression/server-types.ts'
 import {ANY, objectType} from '../../../src/lib/expression/types.ts'
-import {ROOT} from '../../support/build.ts'
+import {ROOT} from '../../support/program/build.ts'
 
 const scope = {
   config: {

@@ -5,7 +5,7 @@ import type {ConsumerInfo} from '../../../src/lib/jetstream/consumers.ts'
 import {connectionReport} from '../../../src/lib/server/connections.ts'
 import {findStreams} from '../../../src/lib/stream/find.ts'
 import type {Answer} from '../../../src/lib/system/answer.ts'
-import {checkFilters, choice, type FilterField} from '../../support/filters.ts'
+import {checkFilters, choice, type FilterField} from '../../support/random/filters.ts'
 
 // Undefined stands for a value that servers omit.
 const count = (...paths: string[]): FilterField => ({

@@ -3,8 +3,8 @@ import {expect, onTestFinished, test} from 'vitest'
 import {closeConnection, openConnection} from '../../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {Acknowledger} from '../../../src/lib/jetstream/consume/acknowledger.ts'
-import {connectTo} from '../../support/client.ts'
-import {startServer} from '../../support/server.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 test('a batch that is confirmed twice does not end the wait for the next one', async () => {
   const server = await startServer()

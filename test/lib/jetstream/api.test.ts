@@ -4,7 +4,7 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
 import {explain} from '../../../src/lib/jetstream/explain.ts'
 import {publishOne} from '../../../src/lib/jetstream/publish/one.ts'
-import {startServer} from '../../support/server.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 const config = `
   jetstream: {domain: hub}

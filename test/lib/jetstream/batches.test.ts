@@ -3,7 +3,7 @@ import {getBatches} from '../../../src/lib/jetstream/read/batches.ts'
 import {createFrame} from '../../../src/lib/jetstream/read/direct-message.ts'
 import type {Fetched, Getter} from '../../../src/lib/jetstream/read/getter.ts'
 import {covers} from '../../../src/lib/message/subject.ts'
-import {generator} from '../../support/random.ts'
+import {generator} from '../../support/random/random.ts'
 
 const NOTHING = Buffer.alloc(0)
 

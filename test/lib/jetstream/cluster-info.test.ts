@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {
+  type BalanceMember,
   countLeaders,
   describePlan,
-  type BalanceMember,
   planBalance,
   renderLeaders,
 } from '../../../src/lib/jetstream/balance.ts'

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {CliError, ExitCode} from '../../../src/lib/errors.ts'
+import {CliError, ExitCode} from '../../../src/lib/base/errors.ts'
 import {InFlight} from '../../../src/lib/jetstream/publish/in-flight.ts'
 import {readOutcome, UnknownOutcomeError} from '../../../src/lib/jetstream/publish/outcome.ts'
 import {publishNeeds, withSchedule} from '../../../src/lib/publish/flags.ts'

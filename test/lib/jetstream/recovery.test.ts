@@ -1,10 +1,10 @@
 import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {PublishCondition, InFlight, type PendingMessage} from '../../../src/lib/jetstream/publish/in-flight.ts'
+import {InFlight, type PendingMessage, PublishCondition} from '../../../src/lib/jetstream/publish/in-flight.ts'
 import {createRecovery} from '../../../src/lib/jetstream/publish/recovery.ts'
 import type {Outgoing} from '../../../src/lib/message/outgoing.ts'
-import {connectTo} from '../../support/client.ts'
-import {startServer} from '../../support/server.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 test('a message is not sent again if the connection is lost during the search for its stream', async () => {
   const {url} = await startServer()

@@ -12,7 +12,7 @@ import {
 } from '../../../src/lib/local-server/find.ts'
 import {parseChecksums, system} from '../../../src/lib/local-server/install.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {installedServer} from '../../support/servers.ts'
+import {installedServer} from '../../support/servers/versions.ts'
 
 describe('versions', () => {
   test('are sorted numerically', () => {

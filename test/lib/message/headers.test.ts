@@ -1,6 +1,6 @@
 import {randomBytes} from 'node:crypto'
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../src/lib/errors.ts'
+import {UsageError} from '../../../src/lib/base/errors.ts'
 import {decodeHeaders, encodeHeaders, parseHeaders} from '../../../src/lib/message/headers.ts'
 import {compileHeaders} from '../../../src/lib/message/templates.ts'
 

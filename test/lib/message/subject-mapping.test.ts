@@ -3,10 +3,10 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {subjectMapping} from '../../../src/lib/message/subject-mapping.ts'
-import {connectTo} from '../../support/client.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/server.ts'
-import {installedServer} from '../../support/servers.ts'
+import {connectTo} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
+import {installedServer} from '../../support/servers/versions.ts'
 
 type Mapping = [source: string, destination: string, ...subjects: string[]]
 

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../src/lib/errors.ts'
+import {UsageError} from '../../../src/lib/base/errors.ts'
 import {checkSubject} from '../../../src/lib/message/subject.ts'
 
 describe('checkSubject', () => {

@@ -1,5 +1,5 @@
 import {describe, expect, test, vi} from 'vitest'
-import {UsageError} from '../../../src/lib/errors.ts'
+import {UsageError} from '../../../src/lib/base/errors.ts'
 import {compileTemplate} from '../../../src/lib/message/templates.ts'
 
 const render = (text: string, count = 1) => compileTemplate(text, 'body').render({count})

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {nats} from '../../support/cli.ts'
-import {NOWHERE} from '../../support/nowhere.ts'
+import {nats} from '../../support/run/cli.ts'
+import {NOWHERE} from '../../support/servers/nowhere.ts'
 
 test.runIf(process.platform === 'linux')('a full or closed stderr changes neither result nor exit code', async () => {
   for (const stderr of ['/dev/full', '&-']) {

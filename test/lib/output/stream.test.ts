@@ -1,7 +1,7 @@
 import {connect} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {nats} from '../../support/cli.ts'
-import {startServer} from '../../support/server.ts'
+import {nats} from '../../support/run/cli.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 let url: string
 beforeAll(async () => {

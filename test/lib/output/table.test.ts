@@ -1,6 +1,6 @@
 import {afterEach, describe, expect, test} from 'vitest'
-import type {Span} from '../../../src/lib/output/gate.ts'
-import {useColorScheme} from '../../../src/lib/output/gate.ts'
+import type {Span} from '../../../src/lib/output/sanitize.ts'
+import {useColorScheme} from '../../../src/lib/output/sanitize.ts'
 import {renderTable} from '../../../src/lib/output/table.ts'
 
 afterEach(() => useColorScheme(() => ''))

@@ -1,6 +1,6 @@
 import Ajv from 'ajv/dist/2020.js'
 import {describe, expect, test} from 'vitest'
-import {findType, messageTypes, loadSchema} from '../../../src/lib/schema/types.ts'
+import {findType, loadSchema, messageTypes} from '../../../src/lib/schema/types.ts'
 import {listFaults} from '../../../src/lib/schema/validate.ts'
 
 const ajv = new Ajv({strict: false})

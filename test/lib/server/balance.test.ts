@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {type ServerLoad, planBalance} from '../../../src/lib/server/balance.ts'
+import {planBalance, type ServerLoad} from '../../../src/lib/server/balance.ts'
 import {type Answer, readAnswer} from '../../../src/lib/system/answer.ts'
 
 /** A server with connections 0, 1, …; the first is idle longest. */

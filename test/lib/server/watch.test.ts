@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {RequestCounts, nameApiRequest} from '../../../src/lib/server/watch.ts'
+import {nameApiRequest, RequestCounts} from '../../../src/lib/server/watch.ts'
 
 describe('names of API requests', () => {
   const all = {consumers: true, compact: true}

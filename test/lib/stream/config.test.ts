@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
+import {refuseContradictions} from '../../../src/lib/flags/usage.ts'
 import {newStream} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import type {StreamConfig} from '../../../src/lib/jetstream/streams.ts'
 import {buildStream, contradictions, type StreamOptions} from '../../../src/lib/stream/config/flags.ts'
-import {refuseContradictions} from '../../../src/lib/usage.ts'
 
 /** A configuration with an unknown field. */
 const existing: StreamConfig = {

@@ -2,7 +2,13 @@ import {describe, expect, test} from 'vitest'
 import {streamWarnings} from '../../../src/lib/jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {renderStreamInfo} from '../../../src/lib/stream/info.ts'
-import {renderReplication, renderReport, renderSubjects, listReplications, toDot} from '../../../src/lib/stream/report.ts'
+import {
+  listReplications,
+  renderReplication,
+  renderReport,
+  renderSubjects,
+  toDot,
+} from '../../../src/lib/stream/report.ts'
 
 const stream = (config: object, rest: object = {}): StreamInfo =>
   readStreamInfo({config: {name: 'A', ...config}, ...rest} as never)

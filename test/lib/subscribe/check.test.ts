@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../src/lib/errors.ts'
+import {UsageError} from '../../../src/lib/base/errors.ts'
+import {refuseContradictions} from '../../../src/lib/flags/usage.ts'
 import {checkRequest, contradictions, readsStream, type SubscribeFlags} from '../../../src/lib/subscribe/flags.ts'
-import {refuseContradictions} from '../../../src/lib/usage.ts'
 
 type Flags = Parameters<typeof checkRequest>[1]
 

@@ -3,9 +3,9 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {Archive} from '../../../src/lib/system/archive.ts'
 import {collectAnswers, type Question} from '../../../src/lib/system/servers.ts'
-import {writeArchive} from '../../support/archive.ts'
-import {nats} from '../../support/cli.ts'
+import {writeArchive} from '../../support/fixtures/archive.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {nats} from '../../support/run/cli.ts'
 
 const answer = (name: string, data: unknown, more = {}) => JSON.stringify({server: {name, id: name, ...more}, data})
 const archive = await writeArchive({

@@ -1,8 +1,8 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {LiveServers} from '../../../src/lib/system/live.ts'
 import {collectAnswers, type Question} from '../../../src/lib/system/servers.ts'
-import {type Client, connectTo} from '../../support/client.ts'
-import {type System, startSystem} from '../../support/system.ts'
+import {type Client, connectTo} from '../../support/servers/client.ts'
+import {type System, startSystem} from '../../support/servers/system.ts'
 
 let system: System
 let client: Client

@@ -5,7 +5,7 @@ import {closeConnection, openConnection} from '../../../src/lib/connection/conne
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import type {Connection} from '../../../src/lib/wire/connection.ts'
 import {getProtocolHandler} from '../../../src/lib/wire/internals.ts'
-import {startServer, type TestServer} from '../../support/server.ts'
+import {startServer, type TestServer} from '../../support/servers/server.ts'
 
 let server: TestServer
 

@@ -3,8 +3,8 @@ import {closeConnection, openConnection} from '../../../src/lib/connection/conne
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {getProtocolHandler} from '../../../src/lib/wire/internals.ts'
 import {pauseReading, resumeReading} from '../../../src/lib/wire/tap.ts'
-import {until} from '../../support/client.ts'
-import {startServer} from '../../support/server.ts'
+import {until} from '../../support/servers/client.ts'
+import {startServer} from '../../support/servers/server.ts'
 
 test('disconnects from a stuck server although the system still accepts writes, and connects to another', async () => {
   const [stuck, other] = [await startServer(), await startServer()]

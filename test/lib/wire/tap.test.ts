@@ -5,7 +5,7 @@ import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 import {sendOperations} from '../../../src/lib/wire/connection.ts'
 import {frame} from '../../../src/lib/wire/flood.ts'
 import {tapSubscription} from '../../../src/lib/wire/tap.ts'
-import {startServer, type TestServer} from '../../support/server.ts'
+import {startServer, type TestServer} from '../../support/servers/server.ts'
 
 let server: TestServer
 

@@ -1,4 +1,4 @@
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {connectionFlags, connectionReport} from '../../../lib/server/connections.ts'
 import {ReportCommand, viewFlags} from '../../../lib/server/report.ts'
 

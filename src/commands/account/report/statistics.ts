@@ -1,4 +1,4 @@
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {bytes, number} from '../../../lib/output/human.ts'
 import {type Columns, ReportCommand, rowReport, sum, viewFlags} from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'

@@ -3,7 +3,7 @@ import {createAccount} from '../../../lib/auth/change.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
 import {chooseOperator, operatorFlag} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, text, withFallbacks} from '../../../lib/flags.ts'
+import {Args, examples, Flags, text, withFallbacks} from '../../../lib/flags/flags.ts'
 import {askText, askYes} from '../../../lib/output/ask.ts'
 
 export default class AuthAccountAdd extends NatsCommand {

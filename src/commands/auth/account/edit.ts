@@ -3,7 +3,7 @@ import {changeAccount} from '../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthAccountEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -2,7 +2,7 @@ import {AccountCommand} from '../../../lib/auth/command.ts'
 import {secretsFlag} from '../../../lib/auth/flags.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthAccountInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -2,7 +2,7 @@ import {hasJetStream} from '../../../lib/auth/account-limits.ts'
 import {chooseOperator, isSystem, operatorArg} from '../../../lib/auth/select.ts'
 import {listAccounts, listUsers} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 
 export default class AuthAccountLs extends NatsCommand {

@@ -2,8 +2,8 @@ import {AccountCommand} from '../../../lib/auth/command.ts'
 import {shownTime} from '../../../lib/auth/render.ts'
 import {lookUp, push, serverNames} from '../../../lib/auth/resolver.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {CliError, ExitCode} from '../../../lib/errors.ts'
-import {examples, Flags, force} from '../../../lib/flags.ts'
+import {CliError, ExitCode} from '../../../lib/base/errors.ts'
+import {examples, Flags, force} from '../../../lib/flags/flags.ts'
 
 export default class AuthAccountPush extends AccountCommand {
   readonly impact = 'writes'

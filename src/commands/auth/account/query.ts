@@ -3,7 +3,7 @@ import {renderAccountClaims} from '../../../lib/auth/render.ts'
 import {query, serverNames} from '../../../lib/auth/resolver.ts'
 import {chooseAccount} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, override, text} from '../../../lib/flags.ts'
+import {Args, examples, override, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthAccountQuery extends NatsCommand {
   readonly impact = 'reads'

@@ -1,7 +1,7 @@
 import {readInput, refuseExisting, writeNew} from '../../../lib/auth/files.ts'
-import {KEY_KINDS, type KeyKind, keyFromEntropy, newKey, getSeed, vanityKey} from '../../../lib/auth/nkeys.ts'
+import {getSeed, KEY_KINDS, type KeyKind, keyFromEntropy, newKey, vanityKey} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags, override, text} from '../../../lib/flags.ts'
+import {Args, examples, Flags, override, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {readInput, readKey} from '../../../lib/auth/files.ts'
 import {signWith} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthNkeySign extends NatsCommand {
   readonly impact = 'reads'

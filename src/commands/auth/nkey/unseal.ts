@@ -2,7 +2,7 @@ import {readInput, readKey, readPublicKey, writeNew} from '../../../lib/auth/fil
 import {sealFlags} from '../../../lib/auth/flags.ts'
 import {fromBase64, unseal} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthNkeyUnseal extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
 import {readInput, readPublicKey, readText} from '../../../lib/auth/files.ts'
 import {verifies} from '../../../lib/auth/nkeys.ts'
+import {CliError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {CliError} from '../../../lib/errors.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
   readonly impact = 'reads'

@@ -3,7 +3,7 @@ import {applyOperatorFlags, operatorFlags} from '../../../lib/auth/flags.ts'
 import {newKey} from '../../../lib/auth/nkeys.ts'
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, Flags} from '../../../lib/flags.ts'
+import {Args, examples, Flags} from '../../../lib/flags/flags.ts'
 import {askText} from '../../../lib/output/ask.ts'
 
 export default class AuthOperatorAdd extends NatsCommand {

@@ -4,8 +4,8 @@ import {readJwt} from '../../../lib/auth/jwt.ts'
 import {chooseOperator} from '../../../lib/auth/select.ts'
 import type {Operator} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {readWhole, statIfExists} from '../../../lib/files.ts'
-import {Args, override, text} from '../../../lib/flags.ts'
+import {Args, override, text} from '../../../lib/flags/flags.ts'
+import {readWhole, statIfExists} from '../../../lib/os/files.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
   readonly impact = 'reads'

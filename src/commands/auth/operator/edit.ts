@@ -3,7 +3,7 @@ import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/auth/flag
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
 import {chooseOperator, operatorArg} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
   readonly impact = 'writes'

@@ -3,9 +3,9 @@ import type {OperatorClaims} from '../../../lib/auth/claims.ts'
 import {readKey, readText, shownFile} from '../../../lib/auth/files.ts'
 import {readJwt} from '../../../lib/auth/jwt.ts'
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {UsageError} from '../../../lib/errors.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthOperatorImport extends NatsCommand {
   readonly impact = 'writes'

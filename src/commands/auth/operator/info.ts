@@ -2,7 +2,7 @@ import {secretsFlag} from '../../../lib/auth/flags.ts'
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
 import {chooseOperator, operatorArg} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthOperatorInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,7 +1,7 @@
 import {selectedOperator} from '../../../lib/auth/select.ts'
 import {listAccounts, operators} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 
 export default class AuthOperatorList extends NatsCommand {

@@ -3,7 +3,7 @@ import {addOperator} from '../../../lib/auth/change.ts'
 import {readInput, readKey, shownFile} from '../../../lib/auth/files.ts'
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, text} from '../../../lib/flags.ts'
+import {Args, examples, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthOperatorRestore extends NatsCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {chooseOperator, selectOperator} from '../../../lib/auth/select.ts'
 import {operators} from '../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 import {pickName} from '../../../lib/output/ask.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
 

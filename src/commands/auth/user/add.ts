@@ -5,8 +5,8 @@ import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {accountArg, findRole, operatorFlag} from '../../../lib/auth/select.ts'
 import {applyUserFlags, isLimiting, NO_LIMITS, userFlags} from '../../../lib/auth/user-limits.ts'
-import {UsageError} from '../../../lib/errors.ts'
-import {Args, examples, Flags, override, text, withFallbacks} from '../../../lib/flags.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
+import {Args, examples, Flags, override, text, withFallbacks} from '../../../lib/flags/flags.ts'
 import {askText} from '../../../lib/output/ask.ts'
 
 /** The default of the Go client. */

@@ -3,9 +3,9 @@ import {writeCredentials} from '../../../lib/auth/files.ts'
 import {shownTime} from '../../../lib/auth/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {isRevoked} from '../../../lib/auth/store.ts'
+import {CliError, UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {CliError, UsageError} from '../../../lib/errors.ts'
-import {Args, duration, examples, override} from '../../../lib/flags.ts'
+import {Args, duration, examples, override} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserCredential extends NatsCommand {
   readonly impact = 'reads'

@@ -5,9 +5,9 @@ import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {findUserRole} from '../../../lib/auth/store.ts'
 import {applyUserFlags, isLimiting, userFlags} from '../../../lib/auth/user-limits.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {UsageError} from '../../../lib/errors.ts'
-import {examples, Flags, text} from '../../../lib/flags.ts'
+import {examples, Flags, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'

@@ -2,7 +2,7 @@ import {secretsFlag} from '../../../lib/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserInfo extends NatsCommand {
   readonly impact = 'reads'

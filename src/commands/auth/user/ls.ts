@@ -2,7 +2,7 @@ import {AccountCommand} from '../../../lib/auth/command.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
 import {findUserRole, listUsers} from '../../../lib/auth/store.ts'
 import {restricts} from '../../../lib/auth/user-limits.ts'
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 import {number} from '../../../lib/output/human.ts'
 import {renderTable} from '../../../lib/output/table.ts'
 

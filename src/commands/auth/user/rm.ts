@@ -4,7 +4,7 @@ import {AccountCommand} from '../../../lib/auth/command.ts'
 import {kindOfKey} from '../../../lib/auth/nkeys.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {listUsers} from '../../../lib/auth/store.ts'
-import {confirmation, examples, Flags} from '../../../lib/flags.ts'
+import {confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -1,6 +1,6 @@
 import {KindCommand} from '../../../lib/bench/command.ts'
 import {serviceRequest} from '../../../lib/bench/kinds/service-request.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class BenchServiceRequest extends KindCommand {
   readonly impact = 'writes'

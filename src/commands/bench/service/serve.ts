@@ -1,6 +1,6 @@
 import {KindCommand} from '../../../lib/bench/command.ts'
 import {serviceServe} from '../../../lib/bench/kinds/service-serve.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class BenchServiceServe extends KindCommand {
   readonly impact = 'writes'

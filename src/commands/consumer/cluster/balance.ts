@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {consumerFilter, findFlags} from '../../../lib/consumer/find.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
 import {consumerGroup, describeMissingConsumers, listReachableConsumers} from '../../../lib/jetstream/consumers.ts'
 import {checkComplete} from '../../../lib/jetstream/pages.ts'

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {renderConsumerInfo} from '../../../lib/consumer/info.ts'
-import {force, text} from '../../../lib/flags.ts'
+import {force, text} from '../../../lib/flags/flags.ts'
 import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {consumerGroup, consumerInfo, pickBoth} from '../../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../../lib/jetstream/pick.ts'

@@ -1,6 +1,6 @@
+import {NotFoundError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {NotFoundError} from '../../../lib/errors.ts'
-import {Args, examples} from '../../../lib/flags.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
 import {age, localTime, number} from '../../../lib/output/human.ts'
 import {type Row, renderRecord} from '../../../lib/output/record.ts'
 import type {Account} from '../../../lib/server/answers.ts'

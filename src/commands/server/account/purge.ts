@@ -1,16 +1,16 @@
+import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
+import {type Integer, plus} from '../../../lib/base/integers.ts'
+import {quote} from '../../../lib/base/secrets.ts'
+import {delay} from '../../../lib/base/timer.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {CliError, ExitCode, UsageError} from '../../../lib/errors.ts'
-import {Args, confirmation, examples} from '../../../lib/flags.ts'
-import {type Integer, plus} from '../../../lib/integers.ts'
+import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
 import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
 import {purgeAccount} from '../../../lib/jetstream/loss/requests.ts'
 import {isName} from '../../../lib/jetstream/name.ts'
 import {bytes, counted} from '../../../lib/output/human.ts'
-import {quote} from '../../../lib/secrets.ts'
 import {conform} from '../../../lib/system/conform.ts'
 import {findMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
 import {accountId, collectAnswers, type Servers} from '../../../lib/system/servers.ts'
-import {delay} from '../../../lib/timer.ts'
 
 const POLL_MS = 100
 

@@ -3,7 +3,7 @@ import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
 import {summarizeResults} from '../../../lib/diagnosis/check/render.ts'
 import {renderSummaryAs} from '../../../lib/diagnosis/check/render-text.ts'
 import {findWorstLevel} from '../../../lib/diagnosis/check/run.ts'
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckAll extends CheckCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {credential} from '../../../lib/diagnosis/check/connection.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckCredential extends createCheckCommand(credential) {
   readonly impact = 'reads'

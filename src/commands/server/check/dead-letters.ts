@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {deadLetters} from '../../../lib/diagnosis/check/dead-letters.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckDeadLetters extends createCheckCommand(deadLetters) {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
+import {type Described, ExitCode, UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {outputFlags, writeOutfile} from '../../../lib/diagnosis/check/command.ts'
 import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
 import {startExporter} from '../../../lib/diagnosis/check/exporter.ts'
 import {CODES} from '../../../lib/diagnosis/check/run.ts'
-import {type Described, ExitCode, UsageError} from '../../../lib/errors.ts'
-import {examples, Flags, port, text, withFallbacks} from '../../../lib/flags.ts'
+import {examples, Flags, port, text, withFallbacks} from '../../../lib/flags/flags.ts'
 
 const {format, namespace, outfile} = outputFlags('text')
 

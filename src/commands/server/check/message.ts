@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {message} from '../../../lib/diagnosis/check/streams.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckMessage extends createCheckCommand(message) {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {request} from '../../../lib/diagnosis/check/connection.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckRequest extends createCheckCommand(request) {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {server} from '../../../lib/diagnosis/check/servers.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckServer extends createCheckCommand(server) {
   readonly impact = 'reads'

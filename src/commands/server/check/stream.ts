@@ -1,6 +1,6 @@
 import {createCheckCommand} from '../../../lib/diagnosis/check/command.ts'
 import {stream} from '../../../lib/diagnosis/check/streams.ts'
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckStream extends createCheckCommand(stream) {
   readonly impact = 'reads'

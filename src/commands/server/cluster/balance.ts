@@ -1,6 +1,6 @@
+import {CliError, UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {CliError, UsageError} from '../../../lib/errors.ts'
-import {duration, durationArg, examples, Flags, force, text} from '../../../lib/flags.ts'
+import {duration, durationArg, examples, Flags, force, text} from '../../../lib/flags/flags.ts'
 import {counted, goDuration} from '../../../lib/output/human.ts'
 import {type BalancePlan, balance, closings, describePlans, planBalancing} from '../../../lib/server/balance.ts'
 import {complete, noSuchServer} from '../../../lib/system/servers.ts'

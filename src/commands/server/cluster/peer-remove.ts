@@ -1,6 +1,6 @@
+import {NotFoundError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {NotFoundError} from '../../../lib/errors.ts'
-import {Args, confirmation, examples} from '../../../lib/flags.ts'
+import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
 import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
 import {removeServer} from '../../../lib/jetstream/loss/requests.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples, filterFlag, force} from '../../../lib/flags.ts'
+import {examples, filterFlag, force} from '../../../lib/flags/flags.ts'
 import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
 import {tagsFlag} from '../../../lib/system/flags.ts'

@@ -1,11 +1,11 @@
+import {CliError, ExitCode} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {CliError, ExitCode} from '../../../lib/errors.ts'
-import {Args, examples, Flags, force} from '../../../lib/flags.ts'
+import {Args, examples, Flags, force} from '../../../lib/flags/flags.ts'
 import {localTime} from '../../../lib/output/human.ts'
 import {renderRecord} from '../../../lib/output/record.ts'
 import {conform, pick, texts} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
-import {collectAnswers, byNameOrId, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
+import {byNameOrId, collectAnswers, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {UsageError} from '../../../lib/errors.ts'
-import {examples, filterFlag} from '../../../lib/flags.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
+import {examples, filterFlag} from '../../../lib/flags/flags.ts'
 import {connectionFlags, connectionReport} from '../../../lib/server/connections.ts'
 import {ReportCommand, reportArgs, reportFlags} from '../../../lib/server/report.ts'
 

@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../../lib/errors.ts'
-import {countArg, examples, Flags} from '../../../lib/flags.ts'
+import {CliError, ExitCode} from '../../../lib/base/errors.ts'
+import {countArg, examples, Flags} from '../../../lib/flags/flags.ts'
 import {counted} from '../../../lib/output/human.ts'
 import {type Columns, ReportCommand, rank, reportFlags, reportTable} from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'

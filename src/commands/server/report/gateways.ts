@@ -1,17 +1,17 @@
-import {examples, filterFlag} from '../../../lib/flags.ts'
-import {type Integer, plus} from '../../../lib/integers.ts'
+import {type Integer, plus} from '../../../lib/base/integers.ts'
+import {examples, filterFlag} from '../../../lib/flags/flags.ts'
 import {bytes, number, span} from '../../../lib/output/human.ts'
 import {
   address,
   between,
   type Columns,
   distinct,
-  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
   rowReport,
   sortFlag,
+  toNanoseconds,
 } from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'
 import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'

@@ -1,5 +1,5 @@
-import {UsageError} from '../../../lib/errors.ts'
-import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
+import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import {
   type AskForReport,
   type Columns,

@@ -1,5 +1,5 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
-import {join, type Text} from '../../../lib/output/gate.ts'
+import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
+import {join, type Text} from '../../../lib/output/sanitize.ts'
 import {askJetStream, quorumWarning, renderLeaders, renderMeta, usageTable} from '../../../lib/server/jetstream.ts'
 import {ReportCommand, rank, reportArgs, reportFlags, sortFlag} from '../../../lib/server/report.ts'
 

@@ -1,15 +1,15 @@
-import {examples, filterFlag} from '../../../lib/flags.ts'
+import {examples, filterFlag} from '../../../lib/flags/flags.ts'
 import {bytes, span} from '../../../lib/output/human.ts'
 import {
   address,
   type Columns,
-  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
   rowReport,
   sortFlag,
   TRAFFIC_SORTS,
+  toNanoseconds,
 } from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'
 import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'

@@ -1,17 +1,17 @@
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {bytes, number, span} from '../../../lib/output/human.ts'
 import {
   address,
   between,
   type Columns,
   distinct,
-  toNanoseconds,
   ReportCommand,
   reportArgs,
   reportFlags,
   rowReport,
   sortFlag,
   sum,
+  toNanoseconds,
 } from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'
 import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'

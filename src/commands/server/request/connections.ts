@@ -1,5 +1,5 @@
-import {UsageError} from '../../../lib/errors.ts'
-import {examples, Flags, filterFlag, sequence} from '../../../lib/flags.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
+import {examples, Flags, filterFlag, sequence} from '../../../lib/flags/flags.ts'
 import type {Connz} from '../../../lib/server/answers.ts'
 import {pagedFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 

@@ -1,4 +1,4 @@
-import {Args, examples, Flags, filterFlag} from '../../../lib/flags.ts'
+import {Args, examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import type {Gatewayz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 

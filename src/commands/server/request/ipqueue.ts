@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
+import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import type {Ipqueuesz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
 

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
+import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import type {Healthz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 

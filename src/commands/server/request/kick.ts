@@ -1,11 +1,11 @@
+import {NotFoundError} from '../../../lib/base/errors.ts'
+import {toJson} from '../../../lib/base/json.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {NotFoundError} from '../../../lib/errors.ts'
-import {Args, examples, sequenceArg} from '../../../lib/flags.ts'
-import {toJson} from '../../../lib/json.ts'
+import {Args, examples, sequenceArg} from '../../../lib/flags/flags.ts'
 import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
 import {conform} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
-import {collectAnswers, byNameOrId, isSelected, noSuchServer} from '../../../lib/system/servers.ts'
+import {byNameOrId, collectAnswers, isSelected, noSuchServer} from '../../../lib/system/servers.ts'
 
 const {archive: _, ...flags} = requestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}
@@ -31,7 +31,8 @@ export default class ServerRequestKick extends NatsCommand {
     // Unlike CONNZ, this fails outside the system account.
     const {answers: found} = await collectAnswers(servers, {kind: 'STATSZ', select, expect: 1})
     const {server} = found[0]!
-    if (!isSelected(server, toServerSelection(flags))) throw noSuchServer({...toServerSelection(flags), ...select}, [server.name])
+    if (!isSelected(server, toServerSelection(flags)))
+      throw noSuchServer({...toServerSelection(flags), ...select}, [server.name])
     const question = {kind: 'CONNZ', options: {auth: true, cid}, select, expect: 1} as const
     const {answers} = await collectAnswers(servers, question)
     const [client] = conform(answers[0]!.data, {connections: [CLIENT]}).connections

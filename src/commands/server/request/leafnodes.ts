@@ -1,4 +1,4 @@
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 import type {Leafz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 

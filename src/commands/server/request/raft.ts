@@ -1,4 +1,4 @@
-import {examples, filterFlag} from '../../../lib/flags.ts'
+import {examples, filterFlag} from '../../../lib/flags/flags.ts'
 import type {Raftz} from '../../../lib/server/answers.ts'
 import {requestFlags, ServerRequest} from '../../../lib/server/request.ts'
 

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '../../../lib/flags.ts'
+import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import type {Subsz} from '../../../lib/server/answers.ts'
 import {pagedFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/flags.ts'
+import type {Varz} from '../../../api-types/monitoring.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
-import type {Varz} from '../../../messages/monitoring.ts'
 
 export default class ServerRequestVariables extends ServerRequest<Varz> {
   readonly impact = 'reads'

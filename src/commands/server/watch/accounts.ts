@@ -1,11 +1,10 @@
-import {examples} from '../../../lib/flags.ts'
-import {greatest, type Integer} from '../../../lib/integers.ts'
+import {greatest, type Integer} from '../../../lib/base/integers.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import type {Columns} from '../../../lib/server/report.ts'
 import {
   activityFlags,
   largestFirst,
   NO_TRAFFIC,
-  type WatchOrders,
   Poller,
   renderActivity,
   type Sample,
@@ -14,6 +13,7 @@ import {
   totalTraffic,
   trafficRate,
   WatchCommand,
+  type WatchOrders,
 } from '../../../lib/server/watch.ts'
 import type {Answer, Fault} from '../../../lib/system/answer.ts'
 import {conform, integers, pick, texts} from '../../../lib/system/conform.ts'

@@ -1,13 +1,13 @@
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {age, bytes, span} from '../../../lib/output/human.ts'
 import {type Columns, sum} from '../../../lib/server/report.ts'
 import {
   activityFlags,
   largestFirst,
-  type WatchOrders,
   Poller,
   renderActivity,
   WatchCommand,
+  type WatchOrders,
 } from '../../../lib/server/watch.ts'
 import type {Answer, Fault} from '../../../lib/system/answer.ts'
 import {conform, integers, pick} from '../../../lib/system/conform.ts'

@@ -1,11 +1,10 @@
-import {examples} from '../../../lib/flags.ts'
+import {examples} from '../../../lib/flags/flags.ts'
 import {bytes} from '../../../lib/output/human.ts'
 import {type Columns, sum} from '../../../lib/server/report.ts'
 import {
   activityFlags,
   largestFirst,
   NO_TRAFFIC,
-  type WatchOrders,
   Poller,
   renderActivity,
   type Sample,
@@ -13,6 +12,7 @@ import {
   totalTraffic,
   trafficRate,
   WatchCommand,
+  type WatchOrders,
 } from '../../../lib/server/watch.ts'
 import type {Answer, Fault} from '../../../lib/system/answer.ts'
 import {conform, integers, pick} from '../../../lib/system/conform.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags} from '../../../lib/flags.ts'
+import {examples, Flags} from '../../../lib/flags/flags.ts'
 import {balance, checkAllMoved} from '../../../lib/jetstream/balance.ts'
 import {isSystemStream} from '../../../lib/jetstream/name.ts'
 import {checkComplete} from '../../../lib/jetstream/pages.ts'

@@ -1,5 +1,5 @@
 import {NatsCommand} from '../../../lib/command.ts'
-import {filterFlag, force} from '../../../lib/flags.ts'
+import {filterFlag, force} from '../../../lib/flags/flags.ts'
 import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
 import {streamGroup, streamInfo} from '../../../lib/jetstream/streams.ts'

@@ -1,6 +1,6 @@
 import {headers, type Msg, nuid} from '@nats-io/nats-core'
-import {describeError} from '../../errors.ts'
-import {toJson} from '../../json.ts'
+import {describeError} from '../../base/errors.ts'
+import {toJson} from '../../base/json.ts'
 import {counted, number} from '../../output/human.ts'
 import {announce, Endpoint, SERVICE_GROUP, serviceError} from '../../service/service.ts'
 import {describeEnvironment} from '../result.ts'

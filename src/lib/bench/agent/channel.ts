@@ -1,8 +1,8 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {type Described, describeError, ExitCode} from '../../errors.ts'
-import {parseJson, toJson} from '../../json.ts'
+import {type Described, describeError, ExitCode} from '../../base/errors.ts'
+import {parseJson, toJson} from '../../base/json.ts'
 import {goDuration} from '../../output/human.ts'
-import type {GroupReport, EventMessage} from '../crew.ts'
+import type {EventMessage, GroupReport} from '../client-group.ts'
 import type {WorkloadFacts} from '../workload/workload.ts'
 
 const BEAT_MS = 500

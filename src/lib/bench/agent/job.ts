@@ -1,13 +1,13 @@
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
+import {describeError} from '../../base/errors.ts'
 import type {Settings} from '../../connection/settings.ts'
-import {describeError} from '../../errors.ts'
+import {type ClientGroup, type GroupOptions, prepareAll, sendEvents, worstLoad} from '../client-group.ts'
 import {machineClock, sleep} from '../clock.ts'
-import {prepareAll, type ClientGroup, type GroupOptions, sendEvents, worstLoad} from '../crew.ts'
-import {getRunDuration, assignRoles} from '../shares.ts'
+import {assignRoles, getRunDuration} from '../shares.ts'
 import {sharedCounters} from '../tally.ts'
 import {startHere} from '../threads.ts'
 import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
-import {checkStream, type AgentLimits} from './limits.ts'
+import {type AgentLimits, checkStream} from './limits.ts'
 import {checkFacts, type Offer} from './offer.ts'
 
 const PROGRESS_MS = 100

@@ -1,5 +1,5 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Settings} from '../../connection/settings.ts'
-import {CliError, ExitCode} from '../../errors.ts'
 import {streamInfo} from '../../jetstream/streams.ts'
 import {covers} from '../../message/subject.ts'
 import {number} from '../../output/human.ts'
@@ -30,7 +30,12 @@ export function estimateLoad(plan: BenchmarkPlan, clients: number[]): AgentLoad 
 }
 
 /** Returns the reason if a job would exceed the limits. @param others the current jobs */
-export function refusal(plan: BenchmarkPlan, clients: number[], limits: AgentLimits, others: AgentLoad[]): string | undefined {
+export function refusal(
+  plan: BenchmarkPlan,
+  clients: number[],
+  limits: AgentLimits,
+  others: AgentLoad[],
+): string | undefined {
   const load = estimateLoad(plan, clients)
   const total = (what: keyof AgentLoad) => others.reduce((sum, other) => sum + other[what], load[what])
   if (limits.clients !== undefined && total('clients') > limits.clients)

@@ -1,8 +1,8 @@
-import {UsageError} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
-import {quote} from '../../secrets.ts'
-import {parseBytes, parseDecimal, parseDuration} from '../../units.ts'
-import {formatAmount, FIGURES, type FigureName, figure, summarizeFigure, type FigureUnit} from '../report/figures.ts'
+import {UsageError} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
+import {quote} from '../../base/secrets.ts'
+import {parseBytes, parseDecimal, parseDuration} from '../../base/units.ts'
+import {FIGURES, type FigureName, type FigureUnit, figure, formatAmount, summarizeFigure} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
 import type {ResultGroup} from './compare.ts'
 

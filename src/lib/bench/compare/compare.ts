@@ -1,16 +1,16 @@
-import {largest, smallest} from '../../integers.ts'
-import {join, type Text} from '../../output/gate.ts'
+import {largest, smallest} from '../../base/integers.ts'
 import {bytes, number} from '../../output/human.ts'
+import {join, type Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
 import {planFacts} from '../plan.ts'
 import {
-  formatAmount,
   FIGURES,
   type Figure,
   type FigureName,
   figure,
-  summarizeFigure,
+  formatAmount,
   type LabelledResult,
+  summarizeFigure,
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
 import type {Read} from './read.ts'
@@ -142,7 +142,11 @@ type Difference = {first: number; value: number; ratio?: number; verdict: Verdic
 const COMPARED = ['rate', 'p50', 'p99', 'p999', 'lost', 'errors'] as const satisfies FigureName[]
 
 /** Returns undefined if one of the results does not have the figure. */
-export function computeDifference(first: BenchmarkResult, other: BenchmarkResult, name: FigureName): Difference | undefined {
+export function computeDifference(
+  first: BenchmarkResult,
+  other: BenchmarkResult,
+  name: FigureName,
+): Difference | undefined {
   const [before, after] = [summarizeFigure(first, name), summarizeFigure(other, name)]
   if (!before || !after) return undefined
   return {
@@ -178,7 +182,8 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       kind: result.plan.kind,
       runs: result.runs.length,
       figures: byName(Object.keys(FIGURES) as FigureName[], (name) => summarizeFigure(result, name)?.value),
-      differences: i === 0 ? undefined : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
+      differences:
+        i === 0 ? undefined : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
     })),
   }))
 

@@ -1,5 +1,5 @@
-import {CliError} from '../../errors.ts'
-import {parseDocument} from '../../json-file.ts'
+import {CliError} from '../../base/errors.ts'
+import {parseDocument} from '../../formats/json-file.ts'
 import {inputName, readInputText} from '../../message/stdin.ts'
 import {KINDS} from '../kinds/index.ts'
 import type {BenchmarkResult} from '../result.ts'

@@ -1,4 +1,4 @@
-import {batch, consumer, expectedSize, createBenchFlags, readStream, sleep} from '../flags.ts'
+import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 

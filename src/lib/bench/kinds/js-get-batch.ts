@@ -1,5 +1,5 @@
-import {duration, text} from '../../flags.ts'
-import {batch, expectedSize, createBenchFlags, stream} from '../flags.ts'
+import {duration, text} from '../../flags/flags.ts'
+import {batch, createBenchFlags, expectedSize, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'
 

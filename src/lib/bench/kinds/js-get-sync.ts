@@ -1,4 +1,4 @@
-import {expectedSize, createBenchFlags, sleep, stream} from '../flags.ts'
+import {createBenchFlags, expectedSize, sleep, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 

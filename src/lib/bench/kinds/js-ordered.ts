@@ -1,4 +1,4 @@
-import {batch, expectedSize, filter, createBenchFlags, readStream, sleep} from '../flags.ts'
+import {batch, createBenchFlags, expectedSize, filter, readStream, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planFilter, planStream} from './settings.ts'
 

@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../flags.ts'
 import type {BenchmarkSettings, ClientRole} from '../plan.ts'
-import type {WorkloadFacts, WorkloadSetup, SetupContext, Workload, WorkloadOptions} from '../workload/workload.ts'
+import type {SetupContext, Workload, WorkloadFacts, WorkloadOptions, WorkloadSetup} from '../workload/workload.ts'
 
 type Clients = {
   role: ClientRole

@@ -1,4 +1,4 @@
-import {expectedSize, createBenchFlags, keys, sleep} from '../flags.ts'
+import {createBenchFlags, expectedSize, keys, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket} from './settings.ts'
 

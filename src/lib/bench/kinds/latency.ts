@@ -1,4 +1,4 @@
-import {Flags} from '../../flags.ts'
+import {Flags} from '../../flags/flags.ts'
 import {type BenchOptions, createBenchFlags, payload, subjectArg, subjects, throughput} from '../flags.ts'
 import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'

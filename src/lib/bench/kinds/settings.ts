@@ -1,4 +1,4 @@
-import {UsageError} from '../../errors.ts'
+import {UsageError} from '../../base/errors.ts'
 import {checkBucket} from '../../jetstream/bucket/kind.ts'
 import {checkName} from '../../jetstream/name.ts'
 import {checkSubject} from '../../message/subject.ts'

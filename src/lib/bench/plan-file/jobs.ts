@@ -1,7 +1,7 @@
-import {type YamlEntry, type YamlFlag, flagValue, list, validFields, type YamlDocument} from '../../yaml.ts'
+import {flagValue, list, validFields, type YamlDocument, type YamlEntry, type YamlFlag} from '../../formats/yaml.ts'
+import {createPlan} from '../create-plan.ts'
 import {jobFlags, readPayload} from '../flags.ts'
-import {type BenchmarkPlan, KINDS, type BenchKindName, kinds} from '../kinds/index.ts'
-import {createPlan} from '../plan-of.ts'
+import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '../kinds/index.ts'
 import {type GivenFlag, toAgentWords} from '../words.ts'
 
 type JobFlag = YamlFlag & {allowNo?: boolean}
@@ -29,7 +29,12 @@ export type JobField = YamlEntry & {optional?: boolean; use?: () => void}
 export type Work = {plan: BenchmarkPlan; words: string[]; readPayload: () => Uint8Array | undefined}
 
 /** Checks the fields of a job, and returns them by the names of their flags. @param others further valid fields */
-export function readFields(document: YamlDocument, entries: Map<string, YamlEntry>, what: string, others: string[] = []) {
+export function readFields(
+  document: YamlDocument,
+  entries: Map<string, YamlEntry>,
+  what: string,
+  others: string[] = [],
+) {
   document.checkKeys(entries, [...others, ...KNOWN_FIELDS], what, 'a kind, and the flags and arguments of its command')
   const fields = new Map<string, YamlEntry>()
   for (const entry of entries.values()) {

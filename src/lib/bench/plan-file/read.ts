@@ -1,15 +1,15 @@
-import {ExitCode, UsageError} from '../../errors.ts'
-import {nearest} from '../../flag-words.ts'
+import {ExitCode, UsageError} from '../../base/errors.ts'
+import {nearest} from '../../base/flag-words.ts'
+import {quote} from '../../base/secrets.ts'
+import {list, YamlDocument, type YamlEntry, type YamlValue} from '../../formats/yaml.ts'
 import {readInputText} from '../../message/stdin.ts'
-import type {Text} from '../../output/gate.ts'
 import {bytes, counted, duration, number} from '../../output/human.ts'
+import type {Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
-import {quote} from '../../secrets.ts'
-import {type YamlEntry, list, type YamlValue, YamlDocument} from '../../yaml.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
-import {type MatrixAxis, combinations, type JobField, readFields, readSweep, type Work, planJob} from './jobs.ts'
+import {combinations, type JobField, type MatrixAxis, planJob, readFields, readSweep, type Work} from './jobs.ts'
 
 /** Stages run one after the other, the jobs of a stage at the same time. */
 type PlanFile = {name?: string; stages: PlanStage[]}
@@ -66,7 +66,11 @@ function optionalText(document: YamlDocument, entries: Map<string, YamlEntry>, n
   return entry && document.text(entry, name)
 }
 
-function optionalEntries(document: YamlDocument, entries: Map<string, YamlEntry>, name: string): Map<string, YamlEntry> {
+function optionalEntries(
+  document: YamlDocument,
+  entries: Map<string, YamlEntry>,
+  name: string,
+): Map<string, YamlEntry> {
   const entry = entries.get(name)
   return entry ? document.entries(entry, name) : new Map()
 }

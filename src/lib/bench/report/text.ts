@@ -1,24 +1,24 @@
-import {largest, smallest} from '../../integers.ts'
-import {join, perScreen, type Span, styled, type Text} from '../../output/gate.ts'
+import {largest, smallest} from '../../base/integers.ts'
 import {bytes, counted, duration, number} from '../../output/human.ts'
 import {type Bar, renderLogBars} from '../../output/plot.ts'
 import {type Row, renderRecord} from '../../output/record.ts'
+import {join, perScreen, type Span, styled, type Text} from '../../output/sanitize.ts'
 import {type Cell, renderTable} from '../../output/table.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import type {ClientRole} from '../plan.ts'
-import type {BenchmarkResult, ClientResult, Run, BenchServerFacts} from '../result.ts'
+import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result.ts'
 import type {LatencyStats, Totals} from '../tally.ts'
 import {spread, sum} from '../totals.ts'
 import {
-  formatCell,
-  selectColumns,
+  createPercentileReader,
   figure,
+  formatCell,
   latency as latencyText,
   medianRun,
   micros,
-  createPercentileReader,
   rate,
   rates,
+  selectColumns,
   tick,
 } from './figures.ts'
 

@@ -5,7 +5,7 @@ import {type StreamConfig, type StreamInfo, subjectPages} from '../../jetstream/
 import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
-import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {BUCKET_DESCRIPTION, ifFound} from './publish.ts'
 
 const optionsOf = ({storage, replicas, maxBytes}: BucketPlan) => ({

@@ -1,4 +1,4 @@
-import {type Integer, least, plus} from '../../integers.ts'
+import {type Integer, least, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {OBJECT} from '../../jetstream/bucket/kind.ts'
 import {consumerInfo} from '../../jetstream/consumers.ts'

@@ -1,11 +1,11 @@
 import {createInbox} from '@nats-io/nats-core'
-import {describeError, ExitCode} from '../../errors.ts'
+import {describeError, ExitCode} from '../../base/errors.ts'
 import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
 import {type ConsumerConfig, type ConsumerInfo, consumerInfoIfPermitted} from '../../jetstream/consumers.ts'
 import {deleteConsumer, sendConsumer} from '../../jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
-import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {ifFound} from './publish.ts'
 
 /** The default of the server, in milliseconds. */

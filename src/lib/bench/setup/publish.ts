@@ -1,6 +1,6 @@
 import {headers} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, NotFoundError} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
+import {CliError, describeError, ExitCode, NotFoundError} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
 import {isNotFound, JetStreamApi} from '../../jetstream/api.ts'
 import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../jetstream/make-stream.ts'
@@ -9,7 +9,7 @@ import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../..
 import {matcher} from '../../message/subject.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
-import type {WorkloadSetup, SetupContext} from '../workload/workload.ts'
+import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 
 /** These descriptions and names mark streams that benchmarks created, which are purged without confirmation. */
 const STREAM_DESCRIPTION = 'nats bench stream'

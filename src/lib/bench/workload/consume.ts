@@ -1,6 +1,6 @@
-import {CliError, NotFoundError} from '../../errors.ts'
+import {CliError, NotFoundError} from '../../base/errors.ts'
 import {Delivery} from '../../jetstream/consume/delivery.ts'
-import {readStatus, type PullStatus} from '../../jetstream/consume/status.ts'
+import {type PullStatus, readStatus} from '../../jetstream/consume/status.ts'
 import {readSlice} from '../../jetstream/read/reader.ts'
 import type {Slice} from '../../jetstream/read/slice.ts'
 import type {Receiver} from '../../wire/receiver.ts'

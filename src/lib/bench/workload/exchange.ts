@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import {goDuration} from '../../output/human.ts'
 import {readDigits, writeDigits} from '../../wire/frames.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -7,7 +7,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
-import {createFrames, SendTimes, type FrameTemplate} from './messages.ts'
+import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
 import {withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
+import {parseJson} from '../../base/json.ts'
 import {ApiError, isObject} from '../../jetstream/api.ts'
-import {parseJson} from '../../json.ts'
 import {writeDigits} from '../../wire/frames.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Frame} from '../../wire/scanner.ts'

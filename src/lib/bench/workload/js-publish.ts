@@ -8,7 +8,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, pause, sleep} from '../clock.ts'
 import {Exchange, getMaxWait, type ReplyVerdict} from './exchange.ts'
-import {findDigitsEnd, createFrames, messageIds, createTemplate} from './messages.ts'
+import {createFrames, createTemplate, findDigitsEnd, messageIds} from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 /** `bench js pub sync` and `async`. @param window maximum number of unacknowledged messages */

@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../../errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {delay} from '../../base/timer.ts'
 import {goDuration} from '../../output/human.ts'
-import {delay} from '../../timer.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {BenchClient, type ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
@@ -8,11 +8,11 @@ import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
   checkSize,
   createFrames,
+  createTemplate,
   isNoResponders,
   markedIndex,
   ReceivedNumbers,
   runNumber,
-  createTemplate,
   writeMark,
 } from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'

@@ -5,14 +5,14 @@ import {clock, pause, sleep, whenAborted} from '../clock.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {
   createFrames,
-  readIndex,
-  isStamp,
-  readPublisher,
-  ReceivedNumbers,
-  runNumber,
-  type FrameTemplate,
   createTemplate,
+  type FrameTemplate,
+  isStamp,
+  ReceivedNumbers,
+  readIndex,
+  readPublisher,
   readTime,
+  runNumber,
   writeStamp,
 } from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'

@@ -1,7 +1,7 @@
-import {CliError, UsageError} from '../../errors.ts'
-import {isTooDeep, jsonProblem} from '../../json-file.ts'
-import {nameFault} from '../../platform.ts'
-import {quote} from '../../secrets.ts'
+import {CliError, UsageError} from '../../base/errors.ts'
+import {quote} from '../../base/secrets.ts'
+import {isTooDeep, jsonProblem} from '../../formats/json-file.ts'
+import {nameFault} from '../../os/platform.ts'
 
 /** An empty context, with the keys of the Go client's files in their order. */
 export const emptyContext = {

@@ -1,5 +1,5 @@
-import {readIfExists, replaceFile} from '../../files.ts'
-import {configFolder} from '../../platform.ts'
+import {readIfExists, replaceFile} from '../../os/files.ts'
+import {configFolder} from '../../os/platform.ts'
 
 /** The variable in which `server exec` describes its servers to the commands that run inside it. */
 export const EXEC_VARIABLE = 'NATS_SERVER_EXEC'

@@ -1,9 +1,9 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
-import {CliError, describeError, NotFoundError} from '../../errors.ts'
-import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../files.ts'
-import {configFolder, homeFolder} from '../../platform.ts'
-import {quote} from '../../secrets.ts'
+import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
+import {quote} from '../../base/secrets.ts'
+import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
+import {configFolder, homeFolder} from '../../os/platform.ts'
 import {type Context, checkName, contextFromText, contextToText, nameProblem, shellWord} from './context.ts'
 import {isSelectedOutside, recordSelection} from './exec.ts'
 

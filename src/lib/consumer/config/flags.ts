@@ -1,4 +1,4 @@
-import {UsageError} from '../../errors.ts'
+import {UsageError} from '../../base/errors.ts'
 import {
   aboutFlag,
   count,
@@ -13,9 +13,9 @@ import {
   sizeLimit,
   text,
   withFallbacks,
-} from '../../flags.ts'
+} from '../../flags/flags.ts'
+import {atMostOne, type Contradictions} from '../../flags/usage.ts'
 import type {Field} from '../../jetstream/config/fields.ts'
-import {atMostOne, type Contradictions} from '../../usage.ts'
 
 const unlimited = limit(-1)
 const orDefault = limit(0)

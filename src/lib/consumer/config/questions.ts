@@ -1,7 +1,7 @@
-import type {UsageError} from '../../errors.ts'
-import {readDurationLimit, readLimit, readNanoseconds} from '../../flags.ts'
+import type {UsageError} from '../../base/errors.ts'
+import {readDurationLimit, readLimit, readNanoseconds} from '../../flags/flags.ts'
 import {checkName} from '../../jetstream/name.ts'
-import {askChoice, askText, askYes, type AnswerCheck, needAnswers} from '../../output/ask.ts'
+import {type AnswerCheck, askChoice, askText, askYes, needAnswers} from '../../output/ask.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {startPolicy} from './time.ts'
 
@@ -131,10 +131,12 @@ export async function askConsumer(flags: ConsumerOptions, given: Set<string>): P
 async function askBackoff(flag: string, options: ConsumerOptions): Promise<'linear' | undefined> {
   if (!(await askYes('Add a Retry Backoff Policy', flag))) return undefined
   if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'none')) === 'none') return undefined
-  const isWait: AnswerCheck = (answer) => (readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h')
+  const isWait: AnswerCheck = (answer) =>
+    readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
   options['backoff-min'] = readNanoseconds(await askText('Minimum retry time', flag, '1m', isWait))
   options['backoff-max'] = readNanoseconds(await askText('Maximum retry time', flag, '10m', isWait))
-  const atLeastOne: AnswerCheck = (answer) => ((readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up')
+  const atLeastOne: AnswerCheck = (answer) =>
+    (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
   const steps = Number(await askText('Number of steps to generate in the policy', flag, '20', atLeastOne))
   options['backoff-steps'] = steps
   if (options['max-deliver'] === -1 && !options.target) options['max-deliver'] = steps + 1

@@ -1,7 +1,7 @@
-import {UsageError} from '../../errors.ts'
-import {parseInteger} from '../../integers.ts'
+import {UsageError} from '../../base/errors.ts'
+import {parseInteger} from '../../base/integers.ts'
+import {parseDuration, parseTime, toRfc3339} from '../../base/units.ts'
 import type {ConsumerConfig} from '../../jetstream/consumers.ts'
-import {parseDuration, parseTime, toRfc3339} from '../../units.ts'
 
 /** Values of --deliver, of the Go client and of the API. */
 const POLICIES: Record<string, string> = {

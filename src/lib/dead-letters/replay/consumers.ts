@@ -1,4 +1,4 @@
-import {mapConcurrently} from '../../concurrent.ts'
+import {mapConcurrently} from '../../base/concurrent.ts'
 import {ifFound, ifPermitted} from '../../jetstream/api.ts'
 import {type ConsumerInfo, consumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {unreachable} from '../../jetstream/pages.ts'

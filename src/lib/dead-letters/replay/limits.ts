@@ -1,4 +1,4 @@
-import {plus} from '../../integers.ts'
+import {plus} from '../../base/integers.ts'
 import {estimatePublication, type Limit, type Publication, type StreamEffect} from '../../jetstream/loss/publication.ts'
 import type {Routes} from '../../jetstream/loss/routes.ts'
 import {groupBy} from '../group.ts'

@@ -1,5 +1,5 @@
 import {createHash} from 'node:crypto'
-import {type Integer, parseInteger} from '../../integers.ts'
+import {type Integer, parseInteger} from '../../base/integers.ts'
 import {ifPermitted} from '../../jetstream/api.ts'
 import {listLocalSources, type Routes} from '../../jetstream/loss/routes.ts'
 import {toReceived} from '../../jetstream/read/direct-message.ts'

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {counted, span} from '../../output/human.ts'
 import type {Letter, Warn} from '../letters.ts'

@@ -1,5 +1,5 @@
-import {forEachConcurrently} from '../../concurrent.ts'
-import {CliError, describeError, ExitCode} from '../../errors.ts'
+import {forEachConcurrently} from '../../base/concurrent.ts'
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {ApiError, explainFailure, type JetStreamApi} from '../../jetstream/api.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {type PubAck, UnknownOutcomeError} from '../../jetstream/publish/outcome.ts'
@@ -9,7 +9,7 @@ import {HELD_STREAM, HeldMessages} from '../held.ts'
 import type {Letter, Warn} from '../letters.ts'
 import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
-import {checkMayRemove, removeMessage, type RemovalTarget} from '../remove.ts'
+import {checkMayRemove, type RemovalTarget, removeMessage} from '../remove.ts'
 import {type Copy, listLetters, listStuck} from './copies.ts'
 import {copyHeaders} from './headers.ts'
 import {digestBody, type Original} from './originals.ts'
@@ -121,7 +121,10 @@ class Replay {
   }
 
   /** Reads messages again. Ends early after a failure. @throws Interrupted */
-  private async *readChunks<T>(items: T[], toOriginal: (item: T) => Original): AsyncGenerator<[T, LetterWithMessage][]> {
+  private async *readChunks<T>(
+    items: T[],
+    toOriginal: (item: T) => Original,
+  ): AsyncGenerator<[T, LetterWithMessage][]> {
     const {warn, interrupt} = this.context
     const byLetter = new Map<Letter, T>(items.map((item) => [toOriginal(item).letters[0], item]))
     let chunk: [T, LetterWithMessage][] = []

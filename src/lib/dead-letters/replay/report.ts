@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../errors.ts'
-import {compareIntegers, type Integer} from '../../integers.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {compareIntegers, type Integer} from '../../base/integers.ts'
 import {counted, shortList} from '../../output/human.ts'
 import {groupBy} from '../group.ts'
 import {HELD_STREAM} from '../held.ts'

@@ -1,5 +1,5 @@
-import {forEachConcurrently} from '../../concurrent.ts'
-import {greatest, type Integer, least, minus, plus} from '../../integers.ts'
+import {forEachConcurrently} from '../../base/concurrent.ts'
+import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {getMessageId} from '../../jetstream/publish/in-flight.ts'
 import {getMessage, type StoredMessage, toMessage} from '../../jetstream/read/get.ts'
 import {readSlice} from '../../jetstream/read/reader.ts'

@@ -1,8 +1,8 @@
+import {quote} from '../../base/secrets.ts'
 import {listLocalSources, listTransforms, type Routes} from '../../jetstream/loss/routes.ts'
 import {applyTransform, reverseTransform} from '../../jetstream/loss/transform.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import {covers} from '../../message/subject.ts'
-import {quote} from '../../secrets.ts'
 import {refuse} from '../problems.ts'
 import type {OriginalPosition} from './originals.ts'
 

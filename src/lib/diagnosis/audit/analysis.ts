@@ -1,13 +1,13 @@
-import {CliError} from '../../errors.ts'
+import {CliError} from '../../base/errors.ts'
+import {quote} from '../../base/secrets.ts'
+import {parseDocument} from '../../formats/json-file.ts'
 import {isObject} from '../../jetstream/api.ts'
-import {parseDocument} from '../../json-file.ts'
-import {join, styled, styles, type Text} from '../../output/gate.ts'
 import {counted, localTime} from '../../output/human.ts'
 import {renderRecord} from '../../output/record.ts'
-import {quote} from '../../secrets.ts'
+import {join, styled, styles, type Text} from '../../output/sanitize.ts'
 import {describeProblem, METADATA, type Metadata} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'
-import {CHECKS, type AuditCheck, type AuditSetting, SUITES} from './checks.ts'
+import {type AuditCheck, type AuditSetting, CHECKS, SUITES} from './checks.ts'
 import type {AuditFacts} from './facts.ts'
 
 /** The outcomes in the order of the Go client, which writes their index. */
@@ -22,7 +22,13 @@ export type CheckInfo = {
   configuration: {[key: string]: AuditSetting & {key: string; check: string}}
 }
 
-export const describeCheck = ({suite, code, name, description, configuration = {}}: (typeof CHECKS)[number]): CheckInfo => ({
+export const describeCheck = ({
+  suite,
+  code,
+  name,
+  description,
+  configuration = {},
+}: (typeof CHECKS)[number]): CheckInfo => ({
   code,
   suite,
   name,
@@ -61,7 +67,12 @@ export function analyze(facts: AuditFacts, metadata: Metadata, skip: string[], m
     const isSkipped = skip.includes(check.code) || skip.includes(check.suite)
     const [outcome, examples]: Checked = isSkipped ? ['SKIP', []] : run(check, facts)
     const index = OUTCOMES.indexOf(outcome)
-    return {check: describeCheck(check), outcome: index, outcome_string: outcome, examples: firstOf({examples}, maxExamples)}
+    return {
+      check: describeCheck(check),
+      outcome: index,
+      outcome_string: outcome,
+      examples: firstOf({examples}, maxExamples),
+    }
   })
   return {
     type: TYPE,

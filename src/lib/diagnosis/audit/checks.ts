@@ -1,4 +1,4 @@
-import {largest} from '../../integers.ts'
+import {largest} from '../../base/integers.ts'
 import type {Problem} from '../../output/findings.ts'
 import {bytes, counted, number} from '../../output/human.ts'
 import {busyServers, expiringCertificates, nearStorageLimits, offline, ofServers, slowConsumers} from '../rules.ts'

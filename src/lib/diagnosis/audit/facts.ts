@@ -1,4 +1,4 @@
-import {NotFoundError} from '../../errors.ts'
+import {NotFoundError} from '../../base/errors.ts'
 import type {Answer, Fault} from '../../system/answer.ts'
 import type {Metadata} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'

@@ -1,14 +1,14 @@
 import type {Interfaces} from '@oclif/core'
+import {CliError, type Described, Exit, UsageError} from '../../base/errors.ts'
+import {toJson} from '../../base/json.ts'
+import {quote} from '../../base/secrets.ts'
+import {delay} from '../../base/timer.ts'
 import {NatsCommand} from '../../command.ts'
 import {describeReadError} from '../../connection/location.ts'
-import {CliError, type Described, Exit, UsageError} from '../../errors.ts'
-import {replaceFile} from '../../files.ts'
-import {duration, Flags, filterFlag, withFallbacks} from '../../flags.ts'
-import {toJson} from '../../json.ts'
-import type {Text} from '../../output/gate.ts'
-import {quote} from '../../secrets.ts'
-import {delay} from '../../timer.ts'
-import {FORMATS, type CheckFormat, NAMESPACE, renderNagios, toRecord} from './render.ts'
+import {duration, Flags, filterFlag, withFallbacks} from '../../flags/flags.ts'
+import {replaceFile} from '../../os/files.ts'
+import type {Text} from '../../output/sanitize.ts'
+import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
 import {type Check, type CheckResult, CODES, findWorstLevel, runAll, type Task} from './run.ts'
 
 const namespaceFlag = Flags.custom<string>({
@@ -22,7 +22,10 @@ const namespaceFlag = Flags.custom<string>({
 export const outputFlags = (format: CheckFormat) =>
   withFallbacks(
     {
-      format: Flags.custom<CheckFormat>({options: [...FORMATS]})({helpValue: 'FORMAT', summary: 'Format of the result'}),
+      format: Flags.custom<CheckFormat>({options: [...FORMATS]})({
+        helpValue: 'FORMAT',
+        summary: 'Format of the result',
+      }),
       namespace: namespaceFlag({summary: 'Prefix of Prometheus metrics'}),
       outfile: filterFlag('FILE', 'Write the result to a file instead of stdout'),
     },

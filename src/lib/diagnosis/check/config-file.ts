@@ -1,7 +1,7 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Settings} from '../../connection/settings.ts'
-import {CliError, ExitCode} from '../../errors.ts'
-import {readNamedFile} from '../../files.ts'
-import {type YamlEntry, type YamlFlag, flagValue, validFields, YamlDocument} from '../../yaml.ts'
+import {flagValue, validFields, YamlDocument, type YamlEntry, type YamlFlag} from '../../formats/yaml.ts'
+import {readNamedFile} from '../../os/files.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'
 import {jetstream} from './jetstream.ts'
@@ -63,7 +63,12 @@ export async function readChecks(path: string, findSettings: (context: string | 
 }
 
 /** Reads the properties of a check, which are the flags of its command. @returns undefined if some are invalid */
-async function readProperties(document: YamlDocument, kind: keyof typeof KINDS, entry: YamlEntry | undefined, at: number) {
+async function readProperties(
+  document: YamlDocument,
+  kind: keyof typeof KINDS,
+  entry: YamlEntry | undefined,
+  at: number,
+) {
   const check: Check = KINDS[kind]
   const properties = entry ? document.entries(entry, 'properties') : new Map<string, YamlEntry>()
   const flags = check.flags as unknown as {[name: string]: YamlFlag & {required?: boolean; default?: unknown}}

@@ -1,5 +1,5 @@
-import {text} from '../../flags.ts'
-import {type Integer, plus} from '../../integers.ts'
+import {type Integer, plus} from '../../base/integers.ts'
+import {text} from '../../flags/flags.ts'
 import {deadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../jetstream/dead-letters.ts'
 import {checkName} from '../../jetstream/name.ts'

@@ -1,12 +1,22 @@
-import {count, duration, Flags, withFallbacks} from '../../flags.ts'
-import {type Integer, readInteger} from '../../integers.ts'
+import {type Integer, readInteger} from '../../base/integers.ts'
+import {count, duration, Flags, withFallbacks} from '../../flags/flags.ts'
 import {listPeers} from '../../jetstream/cluster-info.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../jetstream/requirements.ts'
 import {listReachableStreams, listStreams, type StreamInfo} from '../../jetstream/streams.ts'
 import {bytes, counted, number} from '../../output/human.ts'
 import type {CheckLimits, CheckVerdict} from '../status.ts'
-import {alertFlags, compare, demand, readFollower, isOver, readLimits, merged, percentLimit, shortList} from '../status.ts'
+import {
+  alertFlags,
+  compare,
+  demand,
+  isOver,
+  merged,
+  percentLimit,
+  readFollower,
+  readLimits,
+  shortList,
+} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}

@@ -1,6 +1,6 @@
 import {Counter, Gauge, Registry} from 'prom-client'
-import type {Integer} from '../../integers.ts'
-import {NAMESPACE, formatStatus} from './render.ts'
+import type {Integer} from '../../base/integers.ts'
+import {formatStatus, NAMESPACE} from './render.ts'
 import {type CheckResult, CODES, findWorstLevel} from './run.ts'
 
 type Labels = {[name: string]: string}

@@ -1,10 +1,10 @@
-import type {Integer} from '../../integers.ts'
-import {toJson} from '../../json.ts'
-import {join, type Styles, styled, styles, type Text} from '../../output/gate.ts'
+import type {Integer} from '../../base/integers.ts'
+import {toJson} from '../../base/json.ts'
 import {bytes, duration, number} from '../../output/human.ts'
+import {join, type Styles, styled, styles, type Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
 import type {Level, Measure} from '../status.ts'
-import {type CheckFormat, renderNagiosSummary, formatStatus, summarizeResults} from './render.ts'
+import {type CheckFormat, formatStatus, renderNagiosSummary, summarizeResults} from './render.ts'
 import {type CheckResult, findWorstLevel} from './run.ts'
 
 const painted = ({red, green, bold}: Styles, level: Level): Text => {

@@ -1,7 +1,7 @@
-import type {Integer} from '../../integers.ts'
+import type {Integer} from '../../base/integers.ts'
 import {counted, number} from '../../output/human.ts'
-import {isInverted, type Level, type Measure, type CheckStatus} from '../status.ts'
-import {type CheckResult, LEVELS, findWorstLevel} from './run.ts'
+import {type CheckStatus, isInverted, type Level, type Measure} from '../status.ts'
+import {type CheckResult, findWorstLevel, LEVELS} from './run.ts'
 
 export const FORMATS = ['nagios', 'json', 'prometheus', 'text'] as const
 export type CheckFormat = (typeof FORMATS)[number]

@@ -1,15 +1,15 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
-import {forEachConcurrently} from '../../concurrent.ts'
+import {forEachConcurrently} from '../../base/concurrent.ts'
+import {describeError} from '../../base/errors.ts'
+import {after} from '../../base/timer.ts'
 import {closeConnection, openConnection} from '../../connection/connect.ts'
 import {withSystemLogin} from '../../connection/exec-login.ts'
 import type {Settings} from '../../connection/settings.ts'
-import {describeError} from '../../errors.ts'
 import {createApi, type JetStreamApi} from '../../jetstream/api.ts'
 import {goDuration} from '../../output/human.ts'
 import type {Servers} from '../../system/servers.ts'
-import {after} from '../../timer.ts'
-import type {Level, CheckStatus, CheckVerdict} from '../status.ts'
+import type {CheckStatus, CheckVerdict, Level} from '../status.ts'
 
 export type CheckResult = CheckVerdict & {
   suite: string

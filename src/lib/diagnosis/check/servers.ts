@@ -1,24 +1,24 @@
-import {CliError, ExitCode} from '../../errors.ts'
-import {bytes as bytesFlag, count, duration as durationFlag, Flags} from '../../flags.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {bytes as bytesFlag, count, duration as durationFlag, Flags} from '../../flags/flags.ts'
 import {bytes, counted, duration} from '../../output/human.ts'
 import {readMetaGroup} from '../../system/meta.ts'
 import {collectAnswers} from '../../system/servers.ts'
 import {describeCertificate, readVariables, type ServerFacts} from '../servers.ts'
 import {
   alertFlags,
+  type CheckLimits,
+  type CheckStatus,
+  type CheckVerdict,
   checkFollowers,
   compare,
   demand,
   expectCount,
-  readFollower,
-  type CheckLimits,
-  readLimits,
   percentLimit,
-  type CheckStatus,
+  readFollower,
+  readLimits,
   seconds,
   time,
   timed,
-  type CheckVerdict,
 } from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 

@@ -1,6 +1,6 @@
-import {allInOrder} from '../../concurrent.ts'
-import {isDenied} from '../../errors.ts'
-import {Flags, readPattern, text, withFallbacks} from '../../flags.ts'
+import {allInOrder} from '../../base/concurrent.ts'
+import {isDenied} from '../../base/errors.ts'
+import {Flags, readPattern, text, withFallbacks} from '../../flags/flags.ts'
 import {explainFailure} from '../../jetstream/api.ts'
 import {Bucket, readOperation} from '../../jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '../../jetstream/bucket/kind.ts'
@@ -11,7 +11,7 @@ import {streamInfo} from '../../jetstream/streams.ts'
 import {checkSubject} from '../../message/subject.ts'
 import {counted, duration, serverClock} from '../../output/human.ts'
 import {consumerFlags, monitorConsumer, monitorStream, streamFlags} from '../monitor.ts'
-import {alertFlags, compare, countLimit, demand, readLimits, type CheckStatus, seconds, time, timed} from '../status.ts'
+import {alertFlags, type CheckStatus, compare, countLimit, demand, readLimits, seconds, time, timed} from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const stream = defineCheck({

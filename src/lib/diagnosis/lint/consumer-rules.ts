@@ -1,10 +1,19 @@
-import {greatest, largest, plus, times} from '../../integers.ts'
+import {greatest, largest, plus, times} from '../../base/integers.ts'
+import {formatNanoseconds} from '../../base/units.ts'
 import {isAcknowledging} from '../../jetstream/consumer-health.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../output/human.ts'
-import {formatNanoseconds} from '../../units.ts'
 import {shortList} from '../status.ts'
-import {type Consumer, command, type Find, listFilters, type LintProblem, type Rule, rule, type LintSetup} from './setup.ts'
+import {
+  type Consumer,
+  command,
+  type Find,
+  type LintProblem,
+  type LintSetup,
+  listFilters,
+  type Rule,
+  rule,
+} from './setup.ts'
 
 /** Defaults of the server; the wait in nanoseconds. */
 const ACK_WAIT = 30e9

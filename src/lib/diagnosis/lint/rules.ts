@@ -2,7 +2,7 @@ import type {ConsumerInfo} from '../../jetstream/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../jetstream/streams.ts'
 import type {Severity} from '../../output/findings.ts'
 import {CONSUMER_RULES} from './consumer-rules.ts'
-import {type LintProblem, type Rule, type LintSetup, createLintSetup} from './setup.ts'
+import {createLintSetup, type LintProblem, type LintSetup, type Rule} from './setup.ts'
 import {STATE_RULES} from './state-rules.ts'
 import {STREAM_RULES} from './stream-rules.ts'
 

@@ -1,12 +1,12 @@
-import {toBucketName, OBJECT} from '../../jetstream/bucket/kind.ts'
+import {toJson} from '../../base/json.ts'
+import {formatNanoseconds} from '../../base/units.ts'
+import {OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '../../jetstream/config/stream-fields.ts'
 import {isNearLimit} from '../../jetstream/stream-health.ts'
-import {toJson} from '../../json.ts'
 import {covers, overlap} from '../../message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
-import {formatNanoseconds} from '../../units.ts'
-import type {Consumer, LintProblem, Rule, LintSetup, LintedStream} from './setup.ts'
+import type {Consumer, LintedStream, LintProblem, LintSetup, Rule} from './setup.ts'
 import {command, listFilters, ORIGIN, rule} from './setup.ts'
 
 /** Recommended by the NATS documentation. */

@@ -1,14 +1,14 @@
-import {forEachConcurrently} from '../../concurrent.ts'
-import {CliError} from '../../errors.ts'
-import {readDomain, JetStreamApi} from '../../jetstream/api.ts'
-import {toBucketName, OBJECT} from '../../jetstream/bucket/kind.ts'
+import {forEachConcurrently} from '../../base/concurrent.ts'
+import {CliError} from '../../base/errors.ts'
+import {JetStreamApi, readDomain} from '../../jetstream/api.ts'
+import {OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {serverClock} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
-import {ORIGIN, type LintSetup, createLintSetup, type Twin} from './setup.ts'
+import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
 /** The number of streams whose consumers are listed at the same time. */
 const MAX_CONCURRENT = 16

@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
 import {type Conversions, changesByFlags, checkConfig, differences, type Fields} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'

@@ -10,7 +10,7 @@ import {
   repeatable,
   sizeLimit,
   withFallbacks,
-} from '../../flags.ts'
+} from '../../flags/flags.ts'
 import {checkBucket} from './kind.ts'
 
 const arg = Args.custom<string>({parse: async (input) => checkBucket(input)})

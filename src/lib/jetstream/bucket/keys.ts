@@ -1,7 +1,7 @@
 import type {HeaderList} from '../../message/headers.ts'
 import {ifPermitted, type JetStreamApi} from '../api.ts'
 import type {StreamConfig, StreamInfo} from '../streams.ts'
-import {bucketInfo, toBucketName, KV, toStreamName} from './kind.ts'
+import {bucketInfo, KV, toBucketName, toStreamName} from './kind.ts'
 
 /** A key-value bucket (ADR-8), with the subjects of its keys. */
 export type Bucket = {

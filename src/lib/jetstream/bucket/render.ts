@@ -1,13 +1,13 @@
-import {compareIntegers} from '../../integers.ts'
-import {type Span, styled, type Text} from '../../output/gate.ts'
+import {compareIntegers} from '../../base/integers.ts'
 import {age, bytes, localTime, number, serverClock} from '../../output/human.ts'
 import type {Row, Section} from '../../output/record.ts'
+import {type Span, styled, type Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
 import type {JetStreamApi} from '../api.ts'
 import {clusterRows} from '../cluster-info.ts'
 import {checkComplete, describeMissing} from '../pages.ts'
 import {listReachableStreams, type StreamInfo} from '../streams.ts'
-import {type BucketKind, bucketNames, toBucketName, KV} from './kind.ts'
+import {type BucketKind, bucketNames, KV, toBucketName} from './kind.ts'
 
 /** `Information for Key-Value Store Bucket CFG created 2026-11-21 21:13:00` */
 export const headline = (kind: BucketKind, {config, created}: StreamInfo): string =>

@@ -1,4 +1,4 @@
-import type {Integer} from '../../integers.ts'
+import type {Integer} from '../../base/integers.ts'
 import {number} from '../../output/human.ts'
 import type {Row} from '../../output/record.ts'
 import {isObject, type Json} from '../api.ts'

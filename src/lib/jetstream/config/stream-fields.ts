@@ -1,5 +1,5 @@
-import {UsageError} from '../../errors.ts'
-import {type Integer, least, MAX_INT64} from '../../integers.ts'
+import {UsageError} from '../../base/errors.ts'
+import {type Integer, least, MAX_INT64} from '../../base/integers.ts'
 import type {Json} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'
 import {changeFields} from './exclusions.ts'

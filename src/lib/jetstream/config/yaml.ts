@@ -1,11 +1,11 @@
 import {isMap, LineCounter, stringify} from 'yaml'
-import {UsageError} from '../../errors.ts'
-import {isInteger, toInteger} from '../../integers.ts'
-import {formatNanoseconds} from '../../units.ts'
+import {UsageError} from '../../base/errors.ts'
+import {isInteger, toInteger} from '../../base/integers.ts'
+import {formatNanoseconds} from '../../base/units.ts'
+import {parseYaml} from '../../formats/yaml.ts'
 import {compare, parseSemVer} from '../../wire/internals.ts'
-import {parseYaml} from '../../yaml.ts'
 import type {Json} from '../api.ts'
-import {convertFields, type Field, type Fields, isZero, type FieldKind, normalise, unsetValue} from './fields.ts'
+import {convertFields, type Field, type FieldKind, type Fields, isZero, normalise, unsetValue} from './fields.ts'
 
 /** Describes a field, for the comment above it. */
 export type About = (field: Field) => string | undefined

@@ -1,6 +1,6 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
+import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {watchLife} from '../../connection/watch.ts'
-import {CliError, ExitCode, failure} from '../../errors.ts'
 import {counted} from '../../output/human.ts'
 import {PipeReader} from '../../output/pipe-reader.ts'
 import {noteAnswer, sendOperations} from '../../wire/connection.ts'

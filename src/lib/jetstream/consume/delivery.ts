@@ -1,4 +1,4 @@
-import {type Integer, parseInteger} from '../../integers.ts'
+import {type Integer, parseInteger} from '../../base/integers.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {type Frame, hasBytes} from '../../wire/scanner.ts'
 

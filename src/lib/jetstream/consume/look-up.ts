@@ -1,4 +1,4 @@
-import {CliError, ExitCode, isDenied, NotFoundError} from '../../errors.ts'
+import {CliError, ExitCode, isDenied, NotFoundError} from '../../base/errors.ts'
 import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {consumerProblems} from '../consumer-health.ts'

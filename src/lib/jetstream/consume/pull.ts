@@ -1,7 +1,7 @@
 import {setTimeout as delay} from 'node:timers/promises'
 import {createInbox, type Subscription} from '@nats-io/nats-core'
+import {CliError, failure, type NotFoundError} from '../../base/errors.ts'
 import {whileConnected} from '../../connection/watch.ts'
-import {CliError, failure, type NotFoundError} from '../../errors.ts'
 import {bytes, number} from '../../output/human.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -11,9 +11,9 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {Delivery} from './delivery.ts'
-import {type LookUp, lateError, createConsumerLookup} from './look-up.ts'
+import {createConsumerLookup, type LookUp, lateError} from './look-up.ts'
 import {PullRequests, planRequest, readPin} from './request.ts'
-import {readStatus, type PullStatus} from './status.ts'
+import {type PullStatus, readStatus} from './status.ts'
 
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */

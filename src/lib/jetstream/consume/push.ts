@@ -1,6 +1,6 @@
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
+import {CliError, failure} from '../../base/errors.ts'
 import {whileConnected} from '../../connection/watch.ts'
-import {CliError, failure} from '../../errors.ts'
 import {counted} from '../../output/human.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
@@ -9,7 +9,7 @@ import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
 import {Delivery} from './delivery.ts'
-import {type LookUp, createConsumerLookup} from './look-up.ts'
+import {createConsumerLookup, type LookUp} from './look-up.ts'
 import {readStatus} from './status.ts'
 
 /** After this time without a message the consumer is looked up. */

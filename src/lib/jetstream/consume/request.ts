@@ -1,5 +1,5 @@
-import type {Integer} from '../../integers.ts'
-import {toJson} from '../../json.ts'
+import type {Integer} from '../../base/integers.ts'
+import {toJson} from '../../base/json.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerConfig} from '../consumers.ts'

@@ -1,4 +1,4 @@
-import {Exit, ExitCode} from '../../errors.ts'
+import {Exit, ExitCode} from '../../base/errors.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
 import {describeLoss} from './operation.ts'

@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../errors.ts'
-import {type Integer, minus} from '../../integers.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {type Integer, minus} from '../../base/integers.ts'
 import {number} from '../../output/human.ts'
 import {ifFound, type JetStreamApi, type Json} from '../api.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'

@@ -1,4 +1,4 @@
-import {greatest, type Integer, least, minus, plus} from '../../integers.ts'
+import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {covers, matcher} from '../../message/subject.ts'
 import type {JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, consumerInfo, listReachableConsumers} from '../consumers.ts'

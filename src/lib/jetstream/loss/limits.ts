@@ -1,4 +1,4 @@
-import {half, type Integer, isInteger, least, minus, plus} from '../../integers.ts'
+import {half, type Integer, isInteger, least, minus, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getMessage} from '../read/get.ts'
 import {isServerAtLeast} from '../requirements.ts'

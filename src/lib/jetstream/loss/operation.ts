@@ -1,4 +1,4 @@
-import type {Integer} from '../../integers.ts'
+import type {Integer} from '../../base/integers.ts'
 import {counted, number} from '../../output/human.ts'
 import type {ConsumerConfig} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'

@@ -1,5 +1,5 @@
-import {mapConcurrently} from '../../concurrent.ts'
-import type {Integer} from '../../integers.ts'
+import {mapConcurrently} from '../../base/concurrent.ts'
+import type {Integer} from '../../base/integers.ts'
 import {commonPattern, hasWildcard, matcher} from '../../message/subject.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import {ifPermitted, type JetStreamApi} from '../api.ts'

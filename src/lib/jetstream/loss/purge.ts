@@ -1,4 +1,4 @@
-import {greatest, type Integer, least, minus, plus} from '../../integers.ts'
+import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {readSlice} from '../read/reader.ts'
 import {type StreamInfo, streamSubjects} from '../streams.ts'

@@ -1,4 +1,4 @@
-import {CliError} from '../../errors.ts'
+import {CliError} from '../../base/errors.ts'
 import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
 import {type ClusterInfo, listPeers} from '../cluster-info.ts'
 import {listReachableConsumers} from '../consumers.ts'

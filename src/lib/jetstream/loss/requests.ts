@@ -1,4 +1,4 @@
-import {type Integer, readInteger} from '../../integers.ts'
+import {type Integer, readInteger} from '../../base/integers.ts'
 import type {JetStreamApi, Json} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'

@@ -1,4 +1,4 @@
-import {UsageError} from '../../errors.ts'
+import {UsageError} from '../../base/errors.ts'
 import {hasWildcard, overlap} from '../../message/subject.ts'
 import {subjectMapping} from '../../message/subject-mapping.ts'
 import type {Transform} from '../streams.ts'

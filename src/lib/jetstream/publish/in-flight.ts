@@ -1,5 +1,5 @@
-import type {CliError} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
+import type {CliError} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
 import type {HeaderList} from '../../message/headers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import type {PubAck, UnknownOutcomeError} from './outcome.ts'
@@ -79,7 +79,17 @@ export class InFlight<T extends Outgoing> {
     const size = item.data.length + (block?.length ?? 0)
     const now = performance.now()
     const number = ++this.last
-    const message = {number, item, block, id: getMessageId(item), size, firstSent: now, sent: now, held: false, isBehind: false}
+    const message = {
+      number,
+      item,
+      block,
+      id: getMessageId(item),
+      size,
+      firstSent: now,
+      sent: now,
+      held: false,
+      isBehind: false,
+    }
     this.messages.set(number, message)
     this.bytes += size
     return message

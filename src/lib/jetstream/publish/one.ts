@@ -1,20 +1,20 @@
 import type {MsgHdrs} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
+import {delay} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
-import {CliError, ExitCode} from '../../errors.ts'
-import type {Integer} from '../../integers.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
-import {delay} from '../../timer.ts'
 import {encodedHeaders, headerBlock} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isWrongSequence, type JetStreamApi} from '../api.ts'
 import {
-  findStreamBySubject,
   createNoStreamError,
+  findStreamBySubject,
   notPermitted,
-  type PublishOutcome,
   type PubAck,
+  type PublishOutcome,
   readOutcome,
   UnknownOutcomeError,
 } from './outcome.ts'
@@ -47,7 +47,12 @@ export async function publishOne(api: JetStreamApi, message: Outgoing, statusCom
   }
 }
 
-async function requestAck(api: JetStreamApi, message: Outgoing, headers?: MsgHdrs, hint?: string): Promise<PublishOutcome> {
+async function requestAck(
+  api: JetStreamApi,
+  message: Outgoing,
+  headers?: MsgHdrs,
+  hint?: string,
+): Promise<PublishOutcome> {
   const {connection, timeout} = api
   let stopWatching = () => {}
   // nats.js keeps waiting for the response after the connection is lost.

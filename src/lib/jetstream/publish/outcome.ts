@@ -1,5 +1,5 @@
-import {CliError, describeError, ExitCode} from '../../errors.ts'
-import {type Integer, isInteger} from '../../integers.ts'
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import {type Integer, isInteger} from '../../base/integers.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {ApiError, isObject, isTemporary, type JetStreamApi, tryJson} from '../api.ts'
 import type {StreamConfig} from '../streams.ts'

@@ -1,9 +1,9 @@
-import {CliError} from '../../errors.ts'
-import {type Integer, plus} from '../../integers.ts'
+import {CliError} from '../../base/errors.ts'
+import {type Integer, plus} from '../../base/integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
 import {getMessage, toMessage} from '../read/get.ts'
-import {type PublishCondition, type InFlight, getMessageId, type PendingMessage} from './in-flight.ts'
+import {getMessageId, type InFlight, type PendingMessage, type PublishCondition} from './in-flight.ts'
 import {type PubAck, type StreamLookup, SUPERSEDED_HINT, SupersededError, UnknownOutcomeError} from './outcome.ts'
 
 const MIN_PAUSE_MS = 50

@@ -1,17 +1,17 @@
 import {nuid} from '@nats-io/nats-core'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
-import {CliError, ExitCode} from '../../errors.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
 import {encodedHeaders, inboxPrefix} from '../../wire/internals.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
-import {PublishCondition, InFlight, type PendingMessage} from './in-flight.ts'
+import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
 import {
-  type Denial,
   createNoStreamError,
+  type Denial,
   notPermitted,
   type PubAck,
   readOutcome,

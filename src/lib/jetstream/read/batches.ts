@@ -1,4 +1,4 @@
-import {compareIntegers, type Integer, least, minus, plus} from '../../integers.ts'
+import {compareIntegers, type Integer, least, minus, plus} from '../../base/integers.ts'
 import type {Fetched, Getter} from './getter.ts'
 
 /** Concurrent requests for each subject. */

@@ -1,5 +1,5 @@
-import {CliError} from '../../errors.ts'
-import {type Integer, parseInteger} from '../../integers.ts'
+import {CliError} from '../../base/errors.ts'
+import {type Integer, parseInteger} from '../../base/integers.ts'
 import {headerBlock} from '../../wire/internals.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {Frame} from '../../wire/scanner.ts'

@@ -1,5 +1,5 @@
-import type {Integer} from '../../integers.ts'
-import {parseJson} from '../../json.ts'
+import type {Integer} from '../../base/integers.ts'
+import {parseJson} from '../../base/json.ts'
 import {decodeHeaders, type Message} from '../../message/headers.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
 

@@ -1,7 +1,7 @@
-import {type CliError, ExitCode, isDenied} from '../../errors.ts'
+import {type CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import {readDomain, type JetStreamApi} from '../api.ts'
+import {type JetStreamApi, readDomain} from '../api.ts'
 import {getDirect, toReceived} from './direct-message.ts'
 import {getMessage, type MessageQuery} from './get.ts'
 

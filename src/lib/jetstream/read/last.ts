@@ -1,4 +1,4 @@
-import {greatest, half, type Integer, minus, plus, times} from '../../integers.ts'
+import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
 import {getBatches} from './batches.ts'
 import type {Getter} from './getter.ts'

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../errors.ts'
+import {CliError, ExitCode} from '../../base/errors.ts'
 import type {JetStreamApi} from '../api.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import {type Getter, isForbidden, openGetter} from './getter.ts'

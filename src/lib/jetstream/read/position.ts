@@ -1,6 +1,6 @@
-import {UsageError} from '../../errors.ts'
-import {type Integer, MAX_UINT64, parseInteger} from '../../integers.ts'
-import {parseDuration, parseTime} from '../../units.ts'
+import {UsageError} from '../../base/errors.ts'
+import {type Integer, MAX_UINT64, parseInteger} from '../../base/integers.ts'
+import {parseDuration, parseTime} from '../../base/units.ts'
 
 /** A sequence, or a time in milliseconds since the epoch. */
 export type Position = {sequence: Integer} | {time: number}

@@ -1,6 +1,6 @@
+import {describeError, ExitCode, isDenied} from '../../base/errors.ts'
+import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
 import {whileConnected} from '../../connection/watch.ts'
-import {describeError, ExitCode, isDenied} from '../../errors.ts'
-import {greatest, type Integer, minus, plus} from '../../integers.ts'
 import {isConnected} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Receiver} from '../../wire/receiver.ts'

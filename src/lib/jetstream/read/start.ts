@@ -1,5 +1,5 @@
-import {isDenied} from '../../errors.ts'
-import {greatest, type Integer, readInteger, plus} from '../../integers.ts'
+import {isDenied} from '../../base/errors.ts'
+import {greatest, type Integer, plus, readInteger} from '../../base/integers.ts'
 import {isObject, type JetStreamApi} from '../api.ts'
 import {getMessage} from './get.ts'
 import type {Start} from './position.ts'

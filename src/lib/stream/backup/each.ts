@@ -1,4 +1,4 @@
-import {CliError, describeError, ExitCode} from '../../errors.ts'
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 
 export type BackupProblem = {stream: string; reason: string}

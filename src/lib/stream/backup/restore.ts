@@ -1,16 +1,16 @@
 import {type FileHandle, open} from 'node:fs/promises'
 import {setTimeout as delay} from 'node:timers/promises'
-import {CliError, describeError, ExitCode, UsageError} from '../../errors.ts'
-import {minus} from '../../integers.ts'
+import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
+import {minus} from '../../base/integers.ts'
 import {ApiError, ifFound, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {applyFlags} from '../../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {beginRestore} from '../../jetstream/loss/requests.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
-import type {Text} from '../../output/gate.ts'
 import {counted, duration, number} from '../../output/human.ts'
 import {Progress} from '../../output/progress.ts'
+import type {Text} from '../../output/sanitize.ts'
 import {flush} from '../../output/stdout.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {renderStreamInfo} from '../info.ts'
@@ -38,7 +38,12 @@ type Reporter = {
  * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection (5), no progress for
  *   `--timeout` (6), or if a partial stream may remain (9)
  */
-export async function restoreWithProgress(api: JetStreamApi, folder: string, backup: BackupDescription, report: Reporter) {
+export async function restoreWithProgress(
+  api: JetStreamApi,
+  folder: string,
+  backup: BackupDescription,
+  report: Reporter,
+) {
   const {archive, config} = backup
   const started = performance.now()
   // A closed stdout must be detected while the restore can be undone.

@@ -1,6 +1,6 @@
 import {setTimeout as delay} from 'node:timers/promises'
 import {isDeepStrictEqual} from 'node:util'
-import {CliError, isDenied} from '../../errors.ts'
+import {CliError, isDenied} from '../../base/errors.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {deleteStream} from '../../jetstream/loss/requests.ts'

@@ -1,7 +1,7 @@
 import type {FileHandle} from 'node:fs/promises'
 import {createInbox, type Msg} from '@nats-io/nats-core'
+import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {watchLife} from '../../connection/watch.ts'
-import {CliError, ExitCode, failure} from '../../errors.ts'
 import {ApiError, isObject, type JetStreamApi, type Json, tryJson} from '../../jetstream/api.ts'
 import {goDuration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'

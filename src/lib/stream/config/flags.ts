@@ -1,5 +1,7 @@
+import {ExitCode, UsageError} from '../../base/errors.ts'
+import {isInteger} from '../../base/integers.ts'
+import {formatNanoseconds} from '../../base/units.ts'
 import {shellWord} from '../../connection/context/context.ts'
-import {ExitCode, UsageError} from '../../errors.ts'
 import {
   aboutFlag,
   count,
@@ -16,8 +18,9 @@ import {
   splitList,
   text,
   withFallbacks,
-} from '../../flags.ts'
-import {isInteger} from '../../integers.ts'
+} from '../../flags/flags.ts'
+import type {Contradictions} from '../../flags/usage.ts'
+import {parseDocument} from '../../formats/json-file.ts'
 import {isObject, type Json} from '../../jetstream/api.ts'
 import {
   type Conversions,
@@ -35,9 +38,6 @@ import {
   STREAM_FIELDS,
 } from '../../jetstream/config/stream-fields.ts'
 import type {StreamConfig, StreamSource} from '../../jetstream/streams.ts'
-import {parseDocument} from '../../json-file.ts'
-import {formatNanoseconds} from '../../units.ts'
-import type {Contradictions} from '../../usage.ts'
 
 const maximum = limit(-1)
 const size = sizeLimit(-1)

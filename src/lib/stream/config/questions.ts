@@ -1,15 +1,15 @@
-import type {UsageError} from '../../errors.ts'
-import {readDurationLimit, readLimit, readSizeLimit} from '../../flags.ts'
-import {type Integer, parseInteger} from '../../integers.ts'
+import type {UsageError} from '../../base/errors.ts'
+import {type Integer, parseInteger} from '../../base/integers.ts'
+import {toJson} from '../../base/json.ts'
+import {toRfc3339} from '../../base/units.ts'
+import {readDurationLimit, readLimit, readSizeLimit} from '../../flags/flags.ts'
 import {defaultWindow} from '../../jetstream/config/stream-fields.ts'
 import {checkName} from '../../jetstream/name.ts'
 import type {StreamSource, Transform} from '../../jetstream/streams.ts'
-import {toJson} from '../../json.ts'
-import {askChoice, askText, askYes, type AnswerCheck, needAnswers} from '../../output/ask.ts'
+import {type AnswerCheck, askChoice, askText, askYes, needAnswers} from '../../output/ask.ts'
 import {goDuration} from '../../output/human.ts'
 import {writeError} from '../../output/stdout.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
-import {toRfc3339} from '../../units.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 
 type Option = keyof typeof newStreamFlags
@@ -34,7 +34,8 @@ async function askLimit(
   read: (text: string) => Integer | undefined,
   expected: string,
 ): Promise<Integer> {
-  const check: AnswerCheck = (answer) => (read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined)
+  const check: AnswerCheck = (answer) =>
+    read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined
   return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
 }
 

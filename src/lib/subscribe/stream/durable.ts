@@ -1,4 +1,4 @@
-import {isDenied, UsageError} from '../../errors.ts'
+import {isDenied, UsageError} from '../../base/errors.ts'
 import {isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {Pull} from '../../jetstream/consume/pull.ts'
 import {Push} from '../../jetstream/consume/push.ts'

@@ -17,7 +17,12 @@ export class Intake implements Receiver {
   private readonly details: Required<Details>
 
   /** @param subjects subscriptions that reports distinguish */
-  constructor(options: LimitOptions & {subjects: string[]}, origin: MessageOrigin, sink: MessageSink, interrupt: AbortSignal) {
+  constructor(
+    options: LimitOptions & {subjects: string[]},
+    origin: MessageOrigin,
+    sink: MessageSink,
+    interrupt: AbortSignal,
+  ) {
     const {subjects} = options
     this.sink = sink
     this.interrupt = interrupt

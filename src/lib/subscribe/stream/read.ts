@@ -1,4 +1,4 @@
-import {isDenied} from '../../errors.ts'
+import {isDenied} from '../../base/errors.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {checkName} from '../../jetstream/name.ts'
 import {streamInfo} from '../../jetstream/streams.ts'
@@ -6,7 +6,7 @@ import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
 import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
-import {describeStartFlags, describeStart, findStream, planSlices} from './source.ts'
+import {describeStart, describeStartFlags, findStream, planSlices} from './source.ts'
 
 /** Reads a stream into the sink until a limit is reached or it is interrupted. */
 export async function readStream(

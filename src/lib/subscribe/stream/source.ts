@@ -1,5 +1,5 @@
-import {NotFoundError, UsageError} from '../../errors.ts'
-import {plus} from '../../integers.ts'
+import {NotFoundError, UsageError} from '../../base/errors.ts'
+import {plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {checkName} from '../../jetstream/name.ts'
 import type {Start} from '../../jetstream/read/position.ts'

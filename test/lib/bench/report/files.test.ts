@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../src/lib/bench/report/figures.ts'
 import {openReports, toCsv, toHgrm} from '../../../../src/lib/bench/report/files.ts'
-import {createLatency, createResult, createRun, tail, totals} from '../../../support/bench-results.ts'
+import {createLatency, createResult, createRun, tail, totals} from '../../../support/fixtures/bench-results.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 
 const cellsOf = (csv: string) =>
@@ -75,7 +75,11 @@ describe('the percentile distribution', () => {
   test('needs latencies; several results have their names in comments', () => {
     expect(toHgrm([createResult('sub')])).toBeUndefined()
     const runs = [createRun([{latency: tail(10, 1)}])]
-    const text = toHgrm([createResult('latency', runs, {name: 'a\nb'}), createResult('sub'), createResult('latency', runs)])!
+    const text = toHgrm([
+      createResult('latency', runs, {name: 'a\nb'}),
+      createResult('sub'),
+      createResult('latency', runs),
+    ])!
     expect(text.match(/^#\[[a-z].*\]$/gm)).toEqual(['#[a b: request]', '#[latency: request]'])
   })
 })

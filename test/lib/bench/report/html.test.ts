@@ -9,9 +9,9 @@ import {listRates} from '../../../../src/lib/bench/report/html/charts.ts'
 import {html} from '../../../../src/lib/bench/report/html/markup.ts'
 import {toHtml} from '../../../../src/lib/bench/report/html/page.ts'
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
-import {createLatency, createResult, createRun, tail} from '../../../support/bench-results.ts'
-import {findChromium, NO_CHROMIUM, startBrowser} from '../../../support/chromium.ts'
+import {createLatency, createResult, createRun, tail} from '../../../support/fixtures/bench-results.ts'
 import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
+import {findChromium, NO_CHROMIUM, startBrowser} from '../../../support/tools/chromium.ts'
 
 const EVIL = `</script></style></pre><img src=x onerror=alert(1)>"'&\u202e\u0007`
 

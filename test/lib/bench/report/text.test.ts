@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
 import {renderDistribution, renderLines, renderResult} from '../../../../src/lib/bench/report/text.ts'
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
-import type {Text} from '../../../../src/lib/output/gate.ts'
-import {Span} from '../../../../src/lib/output/gate.ts'
-import {createLatency, createResult, createRun, tail, totals} from '../../../support/bench-results.ts'
+import type {Text} from '../../../../src/lib/output/sanitize.ts'
+import {Span} from '../../../../src/lib/output/sanitize.ts'
+import {createLatency, createResult, createRun, tail, totals} from '../../../support/fixtures/bench-results.ts'
 
 const linesOf = ({plan, runs}: BenchmarkResult) => String(renderLines(plan, runs[0]!))
 const on = (columns: number, text: Text) =>

@@ -15,6 +15,7 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {buildSync} from 'esbuild'
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest'
+import {quote} from '../../../../src/lib/base/secrets.ts'
 import {type Context, emptyContext} from '../../../../src/lib/connection/context/context.ts'
 import {
   contextNames,
@@ -31,7 +32,6 @@ import {
   updateContext,
 } from '../../../../src/lib/connection/context/store.ts'
 import {filePath} from '../../../../src/lib/connection/location.ts'
-import {quote} from '../../../../src/lib/secrets.ts'
 
 let home: string
 const saved = (name: string) => join(home, '.config/nats/context', `${name}.json`)

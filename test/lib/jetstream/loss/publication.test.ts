@@ -4,10 +4,10 @@ import {resolveSettings} from '../../../../src/lib/connection/settings.ts'
 import {JetStreamApi} from '../../../../src/lib/jetstream/api.ts'
 import {estimatePublication, type Publication} from '../../../../src/lib/jetstream/loss/publication.ts'
 import {readRoutes} from '../../../../src/lib/jetstream/loss/routes.ts'
-import {type Client, connectTo, until} from '../../../support/client.ts'
 import {atEnd} from '../../../support/lifetime.ts'
-import {generator} from '../../../support/random.ts'
-import {startServer} from '../../../support/server.ts'
+import {generator} from '../../../support/random/random.ts'
+import {type Client, connectTo, until} from '../../../support/servers/client.ts'
+import {startServer} from '../../../support/servers/server.ts'
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
   let client: Client

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {applyTransform, reverseTransform} from '../../../../src/lib/jetstream/loss/transform.ts'
 import {commonPattern, covers} from '../../../../src/lib/message/subject.ts'
-import {generator} from '../../../support/random.ts'
+import {generator} from '../../../support/random/random.ts'
 
 test.each([
   ['a.>', 'b.>', 'a.x.y', 'b.x.y'],

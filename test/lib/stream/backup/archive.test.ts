@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CliError, NotFoundError} from '../../../../src/lib/errors.ts'
+import {CliError, NotFoundError} from '../../../../src/lib/base/errors.ts'
 import {
   ArchiveMeter,
   archivePath,

@@ -3,8 +3,8 @@ import type {Export} from '../../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {applyExportFlags, exportFlags, renderExport, withExport} from '../../../../lib/auth/exports.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {UsageError} from '../../../../lib/errors.ts'
-import {Args, examples, Flags} from '../../../../lib/flags.ts'
+import {UsageError} from '../../../../lib/base/errors.ts'
+import {Args, examples, Flags} from '../../../../lib/flags/flags.ts'
 
 const RESPONSES: Record<string, string> = {one: 'Singleton', many: 'Stream', chunked: 'Chunked'}
 

@@ -1,7 +1,7 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {findShared, renderExport} from '../../../../lib/auth/exports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags.ts'
+import {Args, examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountExportsInfo extends AccountCommand {
   readonly impact = 'reads'

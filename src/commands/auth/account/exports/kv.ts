@@ -2,7 +2,7 @@ import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {exportsOfBucket, withExport} from '../../../../lib/auth/exports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
 
 export default class AuthAccountExportsKv extends AccountCommand {

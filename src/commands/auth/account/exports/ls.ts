@@ -1,7 +1,7 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {kindName} from '../../../../lib/auth/exports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
 export default class AuthAccountExportsLs extends AccountCommand {

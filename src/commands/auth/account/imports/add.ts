@@ -5,13 +5,13 @@ import {readText} from '../../../../lib/auth/files.ts'
 import {
   applyImportFlags,
   completeImport,
+  findSourceAccount,
   importFlags,
   renderImport,
-  findSourceAccount,
   withImport,
 } from '../../../../lib/auth/imports.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {Args, examples, Flags, text} from '../../../../lib/flags.ts'
+import {Args, examples, Flags, text} from '../../../../lib/flags/flags.ts'
 import {checkSubject} from '../../../../lib/message/subject.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 
@@ -40,7 +40,10 @@ export default class AuthAccountImportsAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountImportsAdd)
-    const {key, source} = findSourceAccount(account, flags.source ?? (await askText('Account to import from', '--source')))
+    const {key, source} = findSourceAccount(
+      account,
+      flags.source ?? (await askText('Account to import from', '--source')),
+    )
     const token = flags.activation === undefined ? undefined : await readText(flags.activation)
     const wanted: Import = {
       name: args.name,

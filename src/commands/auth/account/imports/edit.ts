@@ -10,7 +10,7 @@ import {
   withImport,
 } from '../../../../lib/auth/imports.ts'
 import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountImportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -2,7 +2,7 @@ import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {findShared} from '../../../../lib/auth/exports.ts'
 import {renderImport, sourceName} from '../../../../lib/auth/imports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags.ts'
+import {Args, examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountImportsInfo extends AccountCommand {
   readonly impact = 'reads'

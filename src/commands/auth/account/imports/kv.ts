@@ -3,7 +3,7 @@ import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {importsOfBucket} from '../../../../lib/auth/exports.ts'
 import {completeImport, findSourceAccount, withImport} from '../../../../lib/auth/imports.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags.ts'
+import {Args, examples} from '../../../../lib/flags/flags.ts'
 import {bucketArg} from '../../../../lib/jetstream/bucket/flags.ts'
 
 export default class AuthAccountImportsKv extends AccountCommand {

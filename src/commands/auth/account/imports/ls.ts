@@ -2,7 +2,7 @@ import {kindName, localSubject} from '../../../../lib/auth/exports.ts'
 import {sourceName} from '../../../../lib/auth/imports.ts'
 import {accountArg, chooseAccount, operatorArg} from '../../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
 const HEAD = ['Name', 'Kind', 'Source', 'Local Subject', 'Remote Subject', 'Allows Tracing', 'Sharing Connection Info']

@@ -1,7 +1,7 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {findShared, kindName, localSubject, removeShared, sharedArgs} from '../../../../lib/auth/exports.ts'
 import {operatorFlag} from '../../../../lib/auth/select.ts'
-import {confirmation, examples} from '../../../../lib/flags.ts'
+import {confirmation, examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountImportsRm extends AccountCommand {
   readonly impact = 'deletes'

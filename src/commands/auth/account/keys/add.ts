@@ -7,8 +7,8 @@ import {renderRole} from '../../../../lib/auth/render.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
 import {listRoles} from '../../../../lib/auth/store.ts'
 import {applyUserFlags, NO_LIMITS, userFlags} from '../../../../lib/auth/user-limits.ts'
-import {CliError, ExitCode} from '../../../../lib/errors.ts'
-import {Args, examples, filterFlag} from '../../../../lib/flags.ts'
+import {CliError, ExitCode} from '../../../../lib/base/errors.ts'
+import {Args, examples, filterFlag} from '../../../../lib/flags/flags.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {

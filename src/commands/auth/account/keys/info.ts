@@ -2,7 +2,7 @@ import type {Role} from '../../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {renderRole} from '../../../../lib/auth/render.ts'
 import {accountArg, findRole} from '../../../../lib/auth/select.ts'
-import {Args, examples} from '../../../../lib/flags.ts'
+import {Args, examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountKeysInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,7 +1,7 @@
 import type {Rules} from '../../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {accountArg, listSigningKeys} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 import {number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 

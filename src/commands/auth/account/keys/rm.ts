@@ -2,7 +2,7 @@ import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {accountArg, findRole, operatorFlag} from '../../../../lib/auth/select.ts'
 import {listUsers} from '../../../../lib/auth/store.ts'
-import {confirmation, examples, text} from '../../../../lib/flags.ts'
+import {confirmation, examples, text} from '../../../../lib/flags/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
 
 export default class AuthAccountKeysRm extends AccountCommand {

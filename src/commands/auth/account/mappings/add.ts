@@ -11,10 +11,10 @@ import {
   withMapping,
 } from '../../../../lib/auth/mappings.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {UsageError} from '../../../../lib/errors.ts'
-import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags.ts'
+import {UsageError} from '../../../../lib/base/errors.ts'
+import {quote} from '../../../../lib/base/secrets.ts'
+import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags/flags.ts'
 import {askText} from '../../../../lib/output/ask.ts'
-import {quote} from '../../../../lib/secrets.ts'
 
 export default class AuthAccountMappingsAdd extends AccountCommand {
   readonly impact = 'writes'

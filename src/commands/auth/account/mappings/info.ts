@@ -1,7 +1,7 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, renderMapping, sourceArg, listTargets} from '../../../../lib/auth/mappings.ts'
+import {askSource, listTargets, renderMapping, sourceArg} from '../../../../lib/auth/mappings.ts'
 import {accountArg} from '../../../../lib/auth/select.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountMappingsInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {askSource, sourceArg, listTargets} from '../../../../lib/auth/mappings.ts'
+import {askSource, listTargets, sourceArg} from '../../../../lib/auth/mappings.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {confirmation, examples} from '../../../../lib/flags.ts'
+import {confirmation, examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthAccountMappingsRm extends AccountCommand {
   readonly impact = 'deletes'

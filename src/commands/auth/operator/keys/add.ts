@@ -2,7 +2,7 @@ import {changeOperator} from '../../../../lib/auth/change.ts'
 import {newKey} from '../../../../lib/auth/nkeys.ts'
 import {chooseOperator, operatorArg} from '../../../../lib/auth/select.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthOperatorKeysAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
 import {chooseOperator, operatorArg} from '../../../../lib/auth/select.ts'
 import {hasKey} from '../../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class AuthOperatorKeysList extends NatsCommand {
   readonly impact = 'reads'

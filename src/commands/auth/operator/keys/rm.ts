@@ -2,7 +2,7 @@ import {changeOperator} from '../../../../lib/auth/change.ts'
 import {chooseOperator, findOne} from '../../../../lib/auth/select.ts'
 import {listAccounts} from '../../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
-import {Args, confirmation, examples} from '../../../../lib/flags.ts'
+import {Args, confirmation, examples} from '../../../../lib/flags/flags.ts'
 import {counted} from '../../../../lib/output/human.ts'
 
 export default class AuthOperatorKeysRm extends NatsCommand {

@@ -1,6 +1,6 @@
 import {KindCommand} from '../../../../lib/bench/command.ts'
 import {jsPubAsync} from '../../../../lib/bench/kinds/js-pub-async.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class BenchJsPubAsync extends KindCommand {
   readonly impact = 'writes'

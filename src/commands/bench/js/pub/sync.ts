@@ -1,6 +1,6 @@
 import {KindCommand} from '../../../../lib/bench/command.ts'
 import {jsPubSync} from '../../../../lib/bench/kinds/js-pub-sync.ts'
-import {examples} from '../../../../lib/flags.ts'
+import {examples} from '../../../../lib/flags/flags.ts'
 
 export default class BenchJsPubSync extends KindCommand {
   readonly impact = 'writes'

@@ -1,10 +1,10 @@
 import type {Msg} from '@nats-io/nats-core'
-import {UsageError} from '../../../../lib/errors.ts'
-import {count, duration, examples, Flags, filterFlag, withFallbacks} from '../../../../lib/flags.ts'
+import {UsageError} from '../../../../lib/base/errors.ts'
+import {count, duration, examples, Flags, filterFlag, withFallbacks} from '../../../../lib/flags/flags.ts'
 import {tryJson} from '../../../../lib/jetstream/api.ts'
 import {dateTime, goDuration, number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
-import {interval, RequestCounts, nameApiRequest, WatchCommand} from '../../../../lib/server/watch.ts'
+import {interval, nameApiRequest, RequestCounts, WatchCommand} from '../../../../lib/server/watch.ts'
 import {conform} from '../../../../lib/system/conform.ts'
 import {accountId} from '../../../../lib/system/servers.ts'
 

@@ -1,12 +1,12 @@
-import {largest, smallest} from '../../../integers.ts'
+import {largest, smallest} from '../../../base/integers.ts'
 import type {Run} from '../../result.ts'
 import type {LatencyStats} from '../../tally.ts'
-import {type LabelledResult, latency, medianRun, createPercentileReader, rate, tick} from '../figures.ts'
+import {createPercentileReader, type LabelledResult, latency, medianRun, rate, tick} from '../figures.ts'
 import {
-  type ChartAxis,
   type Chart,
-  drawChart,
+  type ChartAxis,
   type ChartLine,
+  drawChart,
   linearAxis,
   logAxis,
   type Point,

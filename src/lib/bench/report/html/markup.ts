@@ -1,4 +1,4 @@
-import {sanitize} from '../../../output/gate.ts'
+import {sanitize} from '../../../output/sanitize.ts'
 
 /** HTML or SVG that needs no escaping. Only `html` creates it. */
 export class Markup {

@@ -1,4 +1,4 @@
-import {toJson} from '../../../json.ts'
+import {toJson} from '../../../base/json.ts'
 import {dateTime} from '../../../output/human.ts'
 import {kinds} from '../../kinds/index.ts'
 import type {BenchmarkResult} from '../../result.ts'

@@ -1,18 +1,18 @@
-import {toJson} from '../../../json.ts'
+import {toJson} from '../../../base/json.ts'
 import {bytes, counted, number} from '../../../output/human.ts'
 import {planFacts} from '../../plan.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result.ts'
 import type {Totals} from '../../tally.ts'
 import {
-  formatCell,
-  selectColumns,
+  createPercentileReader,
   type FigureName,
   figure,
-  summarizeFigure,
+  formatCell,
   latency,
   medianRun,
-  createPercentileReader,
   rate,
+  selectColumns,
+  summarizeFigure,
 } from '../figures.ts'
 import {listGroups} from '../text.ts'
 import type {Shown} from './charts.ts'

@@ -1,0 +1,24 @@
+import {dirname, join} from 'node:path'
+import {CliError, ExitCode} from '../lib/base/errors.ts'
+import {makeFolder, readIfExists, replaceFile} from '../lib/os/files.ts'
+import {dataHome, homeFolder} from '../lib/os/platform.ts'
+import type {ShellName} from './shells.ts'
+
+/**
+ * Writes the script to the file that the shell loads, and changes no other file.
+ *
+ * @returns the file, and instructions for the user
+ * @throws CliError (8) when the file exists with other content
+ */
+export function install({script, place}: ShellName, {force}: {force?: boolean}): {file: string; next: string} {
+  const {file, next} = place({data: dataHome(), config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config')})
+  const before = readIfExists(file)
+  if (before !== undefined && before !== script && !force)
+    throw new CliError(`${file} exists with different content`, {
+      exitCode: ExitCode.Conflict,
+      hint: 'replace it with --force',
+    })
+  makeFolder(dirname(file))
+  replaceFile(file, script, 0o644)
+  return {file, next}
+}

@@ -1,0 +1,227 @@
+import {basename, join} from 'node:path'
+import {UsageError} from '../lib/base/errors.ts'
+import {quote} from '../lib/base/secrets.ts'
+import {shellWord} from '../lib/connection/context/context.ts'
+
+/** A word that can be completed at the cursor, with a short description. */
+export type Candidate = {value: string; about?: string}
+
+export type ShellName = {
+  /** Registers the completion: it runs `nats __complete SHELL …` and shows the lines that this prints. */
+  script: string
+  /** The file that the shell loads, in the XDG folders for data or configuration, and instructions for the user. */
+  place(folders: {data: string; config: string}): {file: string; next: string}
+  /**
+   * Reads the arguments that the script passes.
+   *
+   * @returns the words after the program's name, up to the cursor; `print` formats a candidate for the last one, or
+   *   returns undefined if the shell cannot insert it. `files` if the shell should complete a file name.
+   */
+  read(args: string[]): {words: string[]; print: (candidate: Candidate) => string | undefined} | 'files'
+}
+
+const bashScript = `# Completion of nats for bash. It belongs in ~/.local/share/bash-completion/completions/nats,
+# where \`nats completion bash --install\` puts it.
+_nats() {
+  local program=$1 line mode=
+  COMPREPLY=()
+  # An alias is no program.
+  type -P -- "\${program/#\\~/$HOME}" >/dev/null && program=\${program/#\\~/$HOME} || program=nats
+  while IFS= read -r line; do
+    if [[ $mode ]]; then COMPREPLY+=("$line"); else mode=$line; fi
+  done < <("$program" __complete bash "$COMP_WORDBREAKS" "\${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
+  case $mode in
+    files) compopt -o default ;;
+    folders) compopt -o dirnames ;;
+  esac
+}
+complete -F _nats nats nats.js
+`
+
+/** Characters that bash interprets outside of quotes. */
+const SPECIAL = /[^\w@%+=:,./\u0080-\uffff-]/g
+
+export const bash: ShellName = {
+  script: bashScript,
+  place({data}) {
+    const file = join(process.env.BASH_COMPLETION_USER_DIR || join(data, 'bash-completion'), 'completions', 'nats')
+    const next = `Open a new shell to use it. Without the package bash-completion, add to ~/.bashrc: source ${shellWord(file)}`
+    return {file, next}
+  },
+  read([breaks = '', line = '']) {
+    const {words, kept, quote, isTarget} = readBashLine(line, breaks)
+    if (isTarget) return 'files'
+    const print = ({value}: Candidate) => {
+      if (!value.startsWith(kept)) return undefined
+      const rest = value.slice(kept.length)
+      if (quote === "'") return rest.replaceAll("'", `'\\''`)
+      if (quote === '') return rest.replace(SPECIAL, '\\$&')
+      // In double quotes, bash replaces ! from its history, and this cannot be escaped.
+      return rest.includes('!') ? undefined : rest.replace(/[$`"\\]/g, '\\$&')
+    }
+    return {words: words.slice(1), print}
+  },
+}
+
+type BashLine = {
+  /** The words without quotes and redirections, starting with the program's name. */
+  words: string[]
+  /** The beginning of the last word that bash keeps: it only replaces the part after the last break or open quote. */
+  kept: string
+  /** The quote that is open at the cursor, or ''. */
+  quote: string
+  /** Whether the last word is the file of a redirection. */
+  isTarget: boolean
+}
+
+/**
+ * Parses a simple command up to the cursor. COMP_WORDS cannot be used, because bash splits words at `:` and `=`.
+ *
+ * @param breaks characters at which readline splits words: COMP_WORDBREAKS
+ */
+export function readBashLine(line: string, breaks: string): BashLine {
+  const words: string[] = []
+  let [word, begun, isTarget, quote] = ['', false, false, '']
+  /** Length of the part that is kept, with and without an open quote. */
+  let [opened, broken] = [0, 0]
+  const end = () => {
+    if (begun && !isTarget) words.push(word)
+    if (begun) isTarget = false
+    word = ''
+    begun = false
+    broken = 0
+  }
+
+  for (let i = 0; i < line.length; i++) {
+    const char = line[i]!
+    if (quote === '' && /\s/.test(char)) {
+      end()
+    } else if (quote === '' && /[<>]/.test(char)) {
+      // A number before it is a file descriptor: 2>
+      if (/^(\d+|&)$/.test(word)) begun = false
+      end()
+      isTarget = true
+    } else {
+      begun = true
+      if (char === quote) {
+        quote = ''
+      } else if (char === '\\' && quote !== "'") {
+        const next = line[++i] ?? ''
+        word += quote === '' || '$`"\\'.includes(next) ? next : `\\${next}`
+      } else if (quote === '' && /["']/.test(char)) {
+        quote = char
+        opened = word.length
+      } else {
+        word += char
+        if (quote === '' && breaks.includes(char)) broken = word.length
+      }
+    }
+  }
+  return {words: isTarget ? words : [...words, word], kept: word.slice(0, quote ? opened : broken), quote, isTarget}
+}
+
+const zshScript = `#compdef nats nats.js
+# Completion of nats for zsh. It belongs in a file _nats in a folder of $fpath,
+# where \`nats completion zsh --install\` puts it.
+_nats() {
+  local -a found
+  found=("\${(@f)$(\${(Q)~words[1]} __complete zsh "\${(@Q)words[2,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)}")
+  case $found[1] in
+    files) compset -P '--*='; _files ;;
+    folders) compset -P '--*='; _files -/ ;;
+    names) shift found; _describe -V nats found -M 'm:{a-zA-Z}={A-Za-z}' ;;
+  esac
+}
+if [[ $funcstack[1] == _nats ]]; then _nats "$@"; else compdef _nats nats nats.js; fi
+`
+
+/** In `_describe`, a colon ends the name. */
+const escapeColons = (text: string) => text.replace(/[\\:]/g, '\\$&')
+
+const zsh: ShellName = {
+  script: zshScript,
+  place({data}) {
+    const folder = join(data, 'zsh', 'site-functions')
+    const next = `Add to ~/.zshrc, before the line with compinit: fpath=(${shellWord(folder)} $fpath)`
+    return {file: join(folder, '_nats'), next}
+  },
+  read: (words) => ({
+    words,
+    print: ({value, about}) => (about ? `${escapeColons(value)}:${about}` : escapeColons(value)),
+  }),
+}
+
+const fishScript = `# Completion of nats for fish. It belongs in ~/.config/fish/completions/nats.fish,
+# where \`nats completion fish --install\` puts it.
+function __nats_complete
+    set -l words (commandline -opc)
+    set -l program (string replace -r '^~/' ~/ -- $words[1])
+    set -e words[1]
+    # In a quote that is still open nothing can be unescaped.
+    set -l word (commandline -ct | string unescape; or commandline -ct | string trim -l -c '"\\'')
+    set -l found ($program __complete fish $words "$word" 2>/dev/null)
+    switch "$found[1]"
+        case files
+            # What fish does for the arguments of a command that it knows nothing of.
+            complete -C "'' "(commandline -ct)
+        case folders
+            __fish_complete_directories (commandline -ct)
+        case names
+            printf '%s\\n' $found[2..-1]
+    end
+end
+complete -c nats -f -k -a '(__nats_complete)'
+complete -c nats.js -f -k -a '(__nats_complete)'
+`
+
+const fish: ShellName = {
+  script: fishScript,
+  place: ({config}) => ({file: join(config, 'fish', 'completions', 'nats.fish'), next: 'Active in all fish sessions.'}),
+  read: (words) => ({words, print: ({value, about}) => (about ? `${value}\t${about}` : value)}),
+}
+
+// Older versions of PowerShell omit empty arguments, so the last word is passed after a =.
+const powershellScript = `# Completion of nats for PowerShell. It is run by a line in the file that $PROFILE names;
+# \`nats completion powershell --install\` writes it to a file, and shows that line.
+Register-ArgumentCompleter -Native -CommandName nats, nats.js -ScriptBlock {
+  param($word, $line, $cursor)
+  $before = @($line.CommandElements | Where-Object { $_.Extent.EndOffset -lt $cursor } | ForEach-Object {
+    if ($_ -is [System.Management.Automation.Language.StringConstantExpressionAst]) { $_.Value } else { $_.Extent.Text }
+  })
+  $program = $before[0]
+  $words = @($before | Select-Object -Skip 1)
+  & $program __complete powershell @words "=$word" 2>$null | Select-Object -Skip 1 | ForEach-Object {
+    $text, $name, $about = $_ -split "\`t"
+    [System.Management.Automation.CompletionResult]::new($text, $name, 'ParameterValue', $about)
+  }
+}
+`
+
+export const powershell: ShellName = {
+  script: powershellScript,
+  place({data}) {
+    const file = join(data, 'nats', 'completion.ps1')
+    return {file, next: `Add to the file that $PROFILE names: . ${quoteForPowershell(file)}`}
+  },
+  read(args) {
+    const last = args.at(-1) ?? ''
+    return {
+      // The last word may begin with an open quote.
+      words: [...args.slice(0, -1), last.replace(/^=["']?/, '')],
+      print: ({value, about}) => `${quoteForPowershell(value)}\t${value}\t${about || value}`,
+    }
+  },
+}
+
+const quoteForPowershell = (word: string) =>
+  /^[\w.:/=+-]+$/.test(word) ? word : `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`
+
+export const shells: {[name: string]: ShellName} = {bash, zsh, fish, powershell}
+
+/** @throws UsageError when $SHELL is not one of these */
+export function currentShell(path = process.env.SHELL ?? ''): string {
+  const name = basename(path, '.exe').replace('pwsh', 'powershell')
+  if (Object.hasOwn(shells, name)) return name
+  const why = path ? `$SHELL is ${quote(path)}` : '$SHELL is not set'
+  throw new UsageError(`no shell given, and ${why}`, `name one of ${Object.keys(shells).join(', ')}`)
+}

@@ -1,0 +1,80 @@
+import {lexer, type Token, type Tokens} from 'marked'
+import {largest} from '../lib/base/integers.ts'
+import {join, styled, styles, type Text} from '../lib/output/sanitize.ts'
+import {columns} from '../lib/output/terminal.ts'
+import {wrap} from '../lib/output/wrap.ts'
+import {guides} from './guides.ts'
+
+/** Long lines are hard to read. */
+const MAX_WIDTH = 100
+/** Narrower last columns of tables are hard to read. */
+const MIN_COLUMN = 30
+
+/** Renders a page of docs/ for a terminal. @param text Markdown */
+export async function renderGuide(text: string): Promise<Text> {
+  const {bold} = await styles()
+  const width = Math.min(columns(), MAX_WIDTH)
+  const blocks = lexer(text).flatMap((token): Text[] => {
+    if (token.type === 'heading') return [bold(plain(token))]
+    const lines = block(token, width)
+    return lines.length > 0 ? [lines.join('\n')] : []
+  })
+  return styled`${join(blocks, '\n\n')}\n`
+}
+
+/** The lines of a paragraph, list, table or code block. */
+function block(token: Token, width: number): string[] {
+  switch (token.type) {
+    case 'code':
+      return token.text
+        .trimEnd()
+        .split('\n')
+        .map((line: string) => `    ${line}`)
+    case 'list':
+      return listLines(token as Tokens.List, width)
+    case 'table':
+      return tableLines(token as Tokens.Table, width)
+    case 'paragraph':
+    case 'text':
+      return wrap(plain(token), width)
+    default:
+      return []
+  }
+}
+
+const listLines = ({items, ordered, start}: Tokens.List, width: number): string[] =>
+  items.flatMap((item, i) => {
+    const mark = ordered ? `${Number(start || 1) + i}. ` : '- '
+    const lines = item.tokens.flatMap((token) => block(token, width - mark.length))
+    return lines.map((line, at) => (at === 0 ? mark : ' '.repeat(mark.length)) + line)
+  })
+
+/** Wraps only the last column. If there is too little room for it, each row becomes a paragraph. */
+function tableLines({header, rows}: Tokens.Table, width: number): string[] {
+  const cells = [header, ...rows].map((row) => row.map(plain))
+  const widths = header.slice(0, -1).map((_, i) => largest(cells.map((row) => row[i]!.length)) + 2)
+  const left = widths.reduce((sum, each) => sum + each, 0)
+  if (width - left < MIN_COLUMN) return cells.slice(1).flatMap((row) => wrap(row.join(': '), width))
+  return cells.flatMap((row) => {
+    const first = widths.map((each, i) => row[i]!.padEnd(each)).join('')
+    const [text = '', ...more] = wrap(row.at(-1)!, width - left)
+    return [first + text, ...more.map((line) => ' '.repeat(left) + line)].map((line) => line.trimEnd())
+  })
+}
+
+/** The text without its markup. A link to another guide becomes its command. */
+function plain(token: {type?: string; text?: string; tokens?: Token[]}): string {
+  if (token.type === 'link') return linkText(token as Tokens.Link)
+  if (token.type === 'codespan') return `\`${token.text}\``
+  if (token.type === 'br') return '\n'
+  if (token.tokens) return token.tokens.map(plain).join('')
+  return (token.text ?? '').replaceAll('\n', ' ')
+}
+
+function linkText({href, tokens}: Tokens.Link): string {
+  const text = tokens.map(plain).join('')
+  const [page] = href.split('#')
+  const [name] = Object.entries(guides).find(([, guide]) => guide.page === page) ?? []
+  if (name) return `${text} (nats help ${name})`
+  return /^https?:/.test(href) && href !== text ? `${text} (${href})` : text
+}

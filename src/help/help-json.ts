@@ -1,0 +1,170 @@
+import type {Index, Node} from '../argv.ts'
+import {ExitCode} from '../lib/base/errors.ts'
+import {examples, words} from '../lib/base/flag-words.ts'
+import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
+import {type Arg, type Command, type Flag, usage} from './help.ts'
+
+/** Output of `nats help --json`, the source of the man pages and docs/commands/. docs/output.md describes it. */
+export type Program = {
+  format: 'nats-help/1'
+  version: string
+  exit_codes: {code: number; meaning: string}[]
+  /** Global flags. */
+  flags: FlagHelp[]
+  topics: {name: string; aliases?: string[]; summary: string}[]
+  commands: CommandHelp[]
+}
+export type FlagHelp = {
+  name: string
+  char?: string
+  aliases?: string[]
+  type: 'boolean' | 'option'
+  negatable?: true
+  value?: string
+  values?: string[]
+  repeatable?: true
+  default?: string
+  env?: string
+  /** The impact of the command with this flag, if it is another one. */
+  impact?: Impact
+  description: string
+}
+type ArgumentHelp = {
+  name: string
+  required?: true
+  values?: string[]
+  repeatable?: true
+  default?: string
+  description: string
+}
+export type CommandHelp = {
+  name: string
+  aliases?: string[]
+  summary: string
+  description?: string
+  impact: Impact
+  usage: string
+  arguments: ArgumentHelp[]
+  flags: FlagHelp[]
+  examples: string[]
+  /** Only exit codes whose meaning differs from the general one. */
+  exit_codes?: Program['exit_codes']
+  /** Each form of the JSON output, with an example. */
+  output?: (Output & {command: string})[]
+}
+/** Written by scripts/shapes.mjs from the types of a command. */
+export type Output = {lines?: true; shape: unknown}
+
+const MEANINGS: Record<keyof typeof ExitCode, string> = {
+  Done: 'success',
+  Failed: 'failure without a more specific code',
+  Usage: 'invalid command line',
+  NotFound: 'not found',
+  Auth: 'authentication failed, permission denied, or read-only context',
+  Unreachable: 'server unreachable, or connection lost for good',
+  Timeout: 'timeout',
+  NoResponders: 'no responders',
+  Conflict: 'conflict: already exists, or a wrong last sequence or revision',
+  Partial: 'partial failure',
+  Different: 'a dry run, diff or comparison found a difference',
+}
+const INTERRUPTED = "interrupted before completion: 128 + the signal's number"
+
+const exitCodes = () => [
+  ...Object.entries(ExitCode).map(([name, code]) => ({code, meaning: MEANINGS[name as keyof typeof ExitCode]})),
+  ...[129, 130, 143].map((code) => ({code, meaning: INTERRUPTED})),
+]
+
+/**
+ * Describes a command or a topic; an empty ID is the program. No command is loaded.
+ *
+ * @param readFile reads a file of the build
+ */
+export function describeProgram(id: string, {root}: Index, readFile: (name: string) => string): Program {
+  const read = (name: string) => JSON.parse(readFile(`${name}.json`))
+  const describe = (name: string) => {
+    const path = name.replaceAll(':', '/')
+    return describeCommand(read(`help/${path}`), read(`shapes/${path}`))
+  }
+  const path = id ? id.split(':') : []
+  const node = path.reduce((above, name) => above.children[name]!, root)
+  return {
+    format: 'nats-help/1',
+    version: VERSION,
+    exit_codes: exitCodes(),
+    flags: describeFlags(read('help/global-flags')),
+    topics: topicsOf(path, node),
+    commands: (node.id ? [node.id] : idsBelow(node)).map(describe),
+  }
+}
+
+const idsBelow = ({children}: Node): string[] =>
+  Object.values(children).flatMap((child) => [...(child.id && !child.hidden ? [child.id] : []), ...idsBelow(child)])
+
+/** A topic and its subtopics. */
+function topicsOf(path: string[], node: Node): Program['topics'] {
+  if (node.id || idsBelow(node).length === 0) return []
+  const below = Object.entries(node.children).flatMap(([name, child]) => topicsOf([...path, name], child))
+  if (path.length === 0) return below
+  return [{name: path.join(' '), aliases: aliasesOf(path, node.aliases), summary: node.summary}, ...below]
+}
+
+/** Commands declare aliases with their topic (`schema:check`), topics without. */
+const aliasesOf = (path: string[], aliases: string[]) =>
+  unlessEmpty(aliases.map((alias) => [...path.slice(0, -1), alias.split(':').at(-1)].join(' ')))
+
+function describeCommand(command: Command, output: Output[]): CommandHelp {
+  return {
+    name: words(command.id),
+    aliases: aliasesOf(command.id.split(':'), command.aliases),
+    summary: command.summary,
+    description: command.description,
+    impact: command.impact,
+    usage: usage(command),
+    arguments: shown(command.args).map(({name, required, options, multiple, default: value, description = ''}) => ({
+      name,
+      required: required || undefined,
+      values: options,
+      repeatable: multiple || undefined,
+      default: textOf(value),
+      description,
+    })),
+    flags: describeFlags(command.flags, command.impactOfFlags),
+    examples: examples(command),
+    exit_codes:
+      command.exitCodes && Object.entries(command.exitCodes).map(([code, meaning]) => ({code: Number(code), meaning})),
+    output: unlessEmpty(output.map((form) => ({command: jsonExample(command), ...form}))),
+  }
+}
+
+/** The command in its first example, without other shell syntax. */
+function jsonExample(command: Command): string {
+  const own = new RegExp(`nats ${words(command.id)}(?= |$)([^|&;<>\\n'"]|'[^']*'|"[^"]*")*`)
+  const [line] = examples(command).flatMap((text) => own.exec(text)?.[0].trim() ?? [])
+  return line?.includes(' --json') ? line : `${line ?? `nats ${words(command.id)}`} --json`
+}
+
+/** Members without information are omitted. */
+const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {}): FlagHelp[] =>
+  shown(flags).map(({name, char, aliases, type, allowNo, helpValue, options, multiple, summary = '', ...flag}) => ({
+    name,
+    char,
+    aliases: unlessEmpty(aliases),
+    type,
+    negatable: allowNo || undefined,
+    value: type === 'option' ? (helpValue ?? (options ? undefined : 'VALUE')) : undefined,
+    values: options,
+    repeatable: multiple || undefined,
+    // oclif knows neither defaults of boolean flags nor environment variables, so they are part of the summary.
+    default: textOf(flag.default) ?? (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
+    env: summary.match(/ \[env: (\w+)/)?.[1],
+    impact: impacts[name],
+    description: summary,
+  }))
+
+const shown = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
+  Object.values(declared).filter(({hidden}) => !hidden)
+
+const unlessEmpty = <T>(list: T[] = []) => (list.length > 0 ? list : undefined)
+
+const textOf = (value: unknown) => (value === undefined ? undefined : String(value))

@@ -1,0 +1,62 @@
+import {decompress} from 'fzstd'
+import {tooLarge} from './limit.ts'
+import {computeChecksum} from './xxhash.ts'
+import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
+
+/*
+ * Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it for each block. With
+ * one, it does not say how much it wrote. So each frame gets a further block, with random bytes that mark its end.
+ */
+const MARK = Buffer.from(Array.from({length: 16}, () => Math.floor(Math.random() * 256)))
+const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
+
+/** The output of small frames, for which allocating takes longer than decompressing. It never keeps a mark. */
+const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
+
+/** Decompresses a frame on Node 20, which has no zstd. @throws Error for damaged data, or more than `limit` bytes */
+export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
+  const {bytes, size, maxSize, hasChecksum} = frame
+  // The library uses the space of a whole block for its literals.
+  const length = (size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length
+  const output = length <= shared.length ? shared.subarray(0, length) : Buffer.alloc(length)
+
+  let content: Buffer
+  try {
+    content = decompressInto(output, frame)
+  } catch (error) {
+    shared.fill(0)
+    const isLimited = size === undefined && maxSize > limit
+    throw isLimited && error instanceof RangeError ? tooLarge() : new Error('it is damaged')
+  }
+
+  if (hasChecksum && computeChecksum(content) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)) {
+    throw new Error('its checksum is wrong')
+  }
+  return content
+}
+
+function decompressInto(output: Buffer, frame: ZstdFrame): Buffer {
+  // The library compares the array with a number, which would convert all its bytes to text.
+  const target = Object.assign(toPlainArray(output), {valueOf: () => 0})
+  decompress(toPlainArray(appendMark(frame)), target)
+  const end = output.indexOf(MARK, frame.size)
+  if (end < 0) throw new Error('the frame has another size than it declares')
+
+  target.fill(0, end, end + MARK.length)
+  const content = Buffer.allocUnsafe(end)
+  output.copy(content, 0, 0, end)
+  return content
+}
+
+/** The library is faster with these than with Buffers. */
+const toPlainArray = ({buffer, byteOffset, length}: Buffer) => new Uint8Array(buffer, byteOffset, length)
+
+function appendMark({bytes, lastBlock, hasChecksum}: ZstdFrame): Buffer {
+  const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)
+  // The library skips the checksum without reading it.
+  const marked = Buffer.allocUnsafe(bytes.length + LAST_BLOCK.length)
+  marked.set(bytes)
+  marked.set(LAST_BLOCK, end)
+  marked.writeUInt8(marked.readUInt8(lastBlock) & ~1, lastBlock)
+  return marked
+}

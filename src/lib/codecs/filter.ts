@@ -1,0 +1,213 @@
+import {isUtf8} from 'node:buffer'
+import {UsageError} from '../base/errors.ts'
+import type {Integer} from '../base/integers.ts'
+import {isoTime} from '../base/units.ts'
+import {Condition} from '../expression/condition.ts'
+import {PRINTED} from '../expression/evaluate.ts'
+import {HEADERS, HeaderFields} from '../expression/headers.ts'
+import {NIL, NUMBER, objectType, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from '../expression/types.ts'
+import type {Message} from '../message/headers.ts'
+import type {Decoder} from './decoder.ts'
+import {findPrintedField, pairObjects} from './printed-fields.ts'
+
+/** The place of a message in its stream. `time` is in milliseconds since the epoch. */
+type Place = {sequence: Integer; time?: number}
+
+/** The names of an --expression about a message. They are those of its JSON. */
+export const MESSAGE_FIELDS: {[name: string]: ValueType} = {
+  subject: TEXT,
+  reply: {...TEXT, fallback: ''},
+  headers: HEADERS,
+  data: TEXT_OR_NUMBER,
+  size: NUMBER,
+  time: TIME,
+  sequence: NUMBER,
+}
+
+/** The values of these names. Most are computed only if the expression uses them. */
+export class MessageScope {
+  /** Undefined if the message of a dead letter cannot be read. */
+  readonly message: Message | undefined
+  readonly sequence: Integer | undefined
+  /** Whether the expression has used a value of the message. */
+  isMessageUsed = false
+  /** The decoded body, once it was used. */
+  body: unknown
+  private readonly milliseconds: number | undefined
+  private text: string | undefined
+  private decoder: Decoder | undefined
+  private inspect: (() => unknown) | undefined
+  private printedBody: unknown
+  private pairs: Map<object, object> | undefined
+
+  constructor(message: Message | undefined, place?: Place) {
+    this.message = message
+    this.sequence = place?.sequence
+    this.milliseconds = place?.time
+  }
+
+  useDecoder(decoder: Decoder, inspect: () => unknown): void {
+    this.decoder = decoder
+    this.inspect = inspect
+  }
+
+  protected use(): Message | undefined {
+    this.isMessageUsed = true
+    return this.message
+  }
+
+  get subject() {
+    return this.use()?.subject
+  }
+
+  get reply() {
+    return this.use()?.reply
+  }
+
+  get size() {
+    return this.use()?.data.length
+  }
+
+  get headers() {
+    return new HeaderFields(this.use()?.headers)
+  }
+
+  get data() {
+    const data = this.use()?.data
+    this.text ??= data && Buffer.from(data).toString(isUtf8(data) ? 'utf8' : 'base64')
+    return this.text
+  }
+
+  get time() {
+    return this.use() && isoTime(Math.floor(this.milliseconds ?? Date.now()))
+  }
+
+  get decoded() {
+    this.use()
+    // A body without a value has no fields either.
+    this.body ??= this.inspect?.() ?? {}
+    return this.body
+  }
+
+  [PRINTED](object: object, field?: string): unknown {
+    const printed = this.findPrinted(object) ?? object
+    return field === undefined ? printed : findPrintedField(object, printed, field)
+  }
+
+  private findPrinted(object: object): unknown {
+    const {decoder, message, body} = this
+    if (!message || !decoder?.hasSchemas || body === undefined) return undefined
+
+    this.printedBody ??= decoder.peek(message, 'printed')
+    if (object === body) return this.printedBody
+    this.pairs ??= pairObjects(body, this.printedBody)
+    return this.pairs.get(object)
+  }
+}
+
+type Options = {
+  decoder: Decoder | undefined
+  warn: (text: string) => void
+  /** The names of the expression, without `decoded`. */
+  fields: {[name: string]: ValueType}
+  /** For commands that delete what is selected: doubts are errors instead of warnings. */
+  isStrict?: boolean
+}
+
+/** Selects messages for `--expression`. */
+export class MessageFilter {
+  private readonly condition: Condition
+  private readonly options: Options
+  private hasFailed = false
+
+  /** @throws UsageError for an invalid expression */
+  constructor(source: string, options: Options) {
+    const {decoder, fields} = options
+    this.options = options
+    try {
+      this.condition = new Condition(source, objectType(decoder ? {...fields, decoded: decoder.type} : fields))
+    } catch (error) {
+      if (decoder || !/^--expression: unknown name decoded\n/.test((error as Error).message)) throw error
+      throw new UsageError('--expression: "decoded" needs a format', 'add --decode json, or another format')
+    }
+  }
+
+  /**
+   * A message for which the expression fails does not match, because it must not end the output. The first one is
+   * reported.
+   *
+   * @throws UsageError instead, if the filter is strict
+   */
+  matches(scope: MessageScope): boolean {
+    const {decoder, isStrict} = this.options
+    const {observer} = this.condition
+    const {message} = scope
+    if (!decoder || !message) {
+      const isMatch = this.holds(scope)
+      if (scope.isMessageUsed || message) observer.observe(scope)
+      return isMatch
+    }
+
+    const isMatch = decoder.matches(message, (inspect) => {
+      scope.useDecoder(decoder, inspect)
+      return this.holds(scope)
+    })
+    // Decoding only to look for a field is slow. It is worth it if the alternative is a refusal.
+    if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
+    observer.observe(scope, scope.body !== undefined)
+    return isMatch
+  }
+
+  private holds(scope: MessageScope): boolean {
+    try {
+      return this.condition.holds(scope)
+    } catch (error) {
+      const {message} = error as Error
+      const where = scope.message ? ` on "${scope.message.subject}"` : ''
+      if (this.options.isStrict) throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
+
+      if (!this.hasFailed) this.options.warn(`A message${where} does not match: ${message}`)
+      this.hasFailed = true
+      return false
+    }
+  }
+
+  /**
+   * To be called after the last message. Warns about fields that no message had.
+   *
+   * @throws UsageError instead, if the filter is strict
+   */
+  finish(): void {
+    const {condition} = this
+    const {isStrict, warn} = this.options
+    for (const doubt of condition.observer.listDoubts('message', true)) {
+      if (!isStrict) {
+        warn(condition.toWarning(doubt))
+        continue
+      }
+      const hint = doubt.hint ? `nothing was changed; ${doubt.hint}` : 'nothing was changed'
+      throw condition.toError({...doubt, hint})
+    }
+  }
+}
+
+/** The filter of `subscribe` and `stream cat`. */
+export type Filter = {matches(message: Message, place?: Place): boolean; finish(): void}
+
+/**
+ * @param isStored whether the messages are read from a stream
+ * @throws UsageError for an invalid expression
+ */
+export function openFilter(
+  source: string,
+  decoder: Decoder | undefined,
+  warn: Options['warn'],
+  isStored: boolean,
+): Filter {
+  const fields = isStored ? MESSAGE_FIELDS : {...MESSAGE_FIELDS, sequence: NIL}
+  const filter = new MessageFilter(source, {decoder, warn, fields})
+  return {
+    matches: (message, place) => filter.matches(new MessageScope(message, place)),
+    finish: () => filter.finish(),
+  }
+}

@@ -1,0 +1,33 @@
+import {Flags, filterFlag, type Given, text} from '../flags/flags.ts'
+import type {Contradictions} from '../flags/usage.ts'
+import {schemaFlags} from '../message/encoding.ts'
+
+/** Flags of commands that print a body. */
+export const decodeFlags = {
+  decode: text(
+    'FORMAT',
+    'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip; hex shows bytes',
+  ),
+  ...schemaFlags,
+  'emit-defaults': Flags.boolean({summary: 'Also print Protobuf fields that have their default value'}),
+}
+
+export type DecodeFlags = Given<typeof decodeFlags>
+
+/** Flags of commands that print received messages. */
+export const printFlags = {
+  format: text('TEMPLATE', `Print each message like this: '{{TimeStamp}} {{Subject}} {{Header "Customer"}} {{Body}}'`),
+  ...decodeFlags,
+}
+
+export const PRINT_CONTRADICTIONS: Contradictions<typeof printFlags & {json: unknown; raw: unknown}> = {
+  format: ['json', 'raw'],
+}
+
+/** Selects messages; filter.ts has the names that it can use. */
+export const expression = filterFlag(
+  'EXPRESSION',
+  `Only messages for which this is true: 'subject contains "eu"', and with --decode 'decoded.total > 100'; see \`nats help expressions\``,
+)
+
+export type PrintFlags = Given<typeof printFlags> & {raw?: boolean; expression?: string}

@@ -1,0 +1,204 @@
+import type {Integer} from '../../../base/integers.ts'
+import {type PlainMap, setKey, toPlainInteger, toPlainNumber} from '../../plain.ts'
+import {BodyReader} from '../body-reader.ts'
+import {shortenFloat} from '../float.ts'
+import {type AvroType, type LogicalType, nameBranch, type RecordType, type Underlying, type UnionType} from './types.ts'
+import {needsWrapping} from './unions.ts'
+
+/** Seven bytes have 49 bits, which a number keeps exactly. */
+const SAFE_FACTOR = 2 ** 49
+
+/** Reads the binary encoding of Avro. The methods throw an Error if a body does not have the type. */
+export class AvroReader extends BodyReader {
+  /** Reads the only value of the body. */
+  readBody(type: AvroType): unknown {
+    this.countValues(1)
+    const value = this.readValue(type)
+    this.finish()
+    return value
+  }
+
+  /** Reads a block of a container file into its list. The limits are for all blocks together. */
+  readBlock(block: Buffer, type: AvroType, count: number, list: unknown[]): void {
+    this.body = block
+    this.at = 0
+    this.enter()
+    this.readItems(type, count, list)
+    this.leave()
+    this.finish()
+  }
+
+  private readValue(type: AvroType): unknown {
+    if (type.logical) return this.readLogical(type, type.logical)
+    switch (type.kind) {
+      case 'null':
+        return null
+      case 'boolean':
+        return this.readBoolean()
+      case 'int':
+        return this.readInt()
+      case 'long':
+        return this.readLong()
+      case 'float':
+        return toPlainNumber(shortenFloat(this.body.readFloatLE(this.take(4))))
+      case 'double':
+        return toPlainNumber(this.body.readDoubleLE(this.take(8)))
+      case 'string':
+        return this.readText(this.readLength())
+      case 'bytes':
+        return this.readBase64(this.readLength())
+      case 'fixed':
+        return this.readBase64(type.size)
+      case 'enum':
+        return this.readChoice(type.symbols, 'an enum', 'symbol')
+      case 'record':
+        return this.readRecord(type)
+      case 'array':
+        return this.readArray(type.items)
+      case 'map':
+        return this.readMap(type.values)
+      case 'union':
+        return this.readUnion(type)
+    }
+  }
+
+  private readBoolean(): boolean {
+    const byte = this.readByte()
+    if (byte > 1) throw new Error(`a boolean is ${byte}`)
+    return byte === 1
+  }
+
+  private readInt(): number {
+    const value = this.readLong()
+    if (typeof value === 'number' && value === (value | 0)) return value
+    throw new Error(`an int is ${value}, which has more than 32 bits`)
+  }
+
+  /** Seven bits in each byte, the lowest first. The lowest bit is the sign. */
+  private readLong(): Integer {
+    let zigzag = 0
+    for (let factor = 1; factor < SAFE_FACTOR; factor *= 0x80) {
+      const byte = this.readByte()
+      zigzag += (byte & 0x7f) * factor
+      if (byte < 0x80) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+    }
+
+    let high = 0
+    for (let shift = 0; shift <= 14; shift += 7) {
+      const byte = this.readByte()
+      high |= (byte & 0x7f) << shift
+      if (byte >= 0x80 || high >= 2 ** 15) continue
+      const whole = (BigInt(high) << 49n) | BigInt(zigzag)
+      return toPlainInteger((whole >> 1n) ^ -(whole & 1n))
+    }
+    throw new Error('a long has more than 64 bits')
+  }
+
+  readLength(): number {
+    const length = this.readLong()
+    if (length < 0) throw new Error(`a length is ${length}`)
+    return Number(length)
+  }
+
+  private readChoice<T>(choices: T[], what: string, noun: string): T {
+    const index = this.readLong()
+    const choice = choices[Number(index)]
+    if (choice === undefined) throw new Error(`${what} has no ${noun} with the index ${index}`)
+    return choice
+  }
+
+  private readLogical(type: AvroType, logical: LogicalType): unknown {
+    const underlying = this.readUnderlying(type)
+    const value = logical.format?.(underlying) ?? underlying
+    if (Buffer.isBuffer(value)) return value.toString('base64')
+    if (typeof value !== 'string') return value
+
+    // A byte can stand for a decimal with thousands of digits.
+    if (value.length > 64) this.countValues(value.length >> 6)
+    if (logical.allows?.(value) === false) this.note(`has a ${logical.name} that its schema does not allow`)
+    return value
+  }
+
+  private readUnderlying(type: AvroType): Underlying {
+    if (type.kind === 'int') return this.readInt()
+    if (type.kind === 'long') return this.readLong()
+    if (type.kind === 'string') return this.readText(this.readLength())
+    return this.readBytes(type.kind === 'fixed' ? type.size : this.readLength())
+  }
+
+  private readRecord({fields}: RecordType): PlainMap {
+    this.countValues(fields.length)
+    this.enter()
+    const record: PlainMap = {}
+    for (const {name, type} of fields) setKey(record, name, this.readValue(type))
+    this.leave()
+    return record
+  }
+
+  /** The number of items in the next block of an array or map; 0 at its end. */
+  private readCount(): number {
+    const count = Number(this.readLong())
+    // The size of the block follows, for readers that skip it.
+    if (count < 0) this.readLength()
+    return Math.abs(count)
+  }
+
+  private readArray(items: AvroType): unknown[] {
+    this.enter()
+    const array: unknown[] = []
+    for (let count = this.readCount(); count > 0; count = this.readCount()) this.readItems(items, count, array)
+    this.leave()
+    return array
+  }
+
+  private readItems(type: AvroType, count: number, list: unknown[]): void {
+    if (count > this.remaining && hasNoBytes(type)) this.countValues(count)
+    else this.expectValues(count)
+
+    for (let i = 0; i < count; i++) list.push(this.readValue(type))
+  }
+
+  readMap(values: AvroType): PlainMap {
+    this.enter()
+    const map: PlainMap = {}
+    for (let count = this.readCount(); count > 0; count = this.readCount()) {
+      this.expectValues(count)
+      for (let i = 0; i < count; i++) this.addEntry(map, this.readText(this.readLength()), this.readValue(values))
+    }
+    this.leave()
+    return map
+  }
+
+  private readUnion(union: UnionType): unknown {
+    const branch = this.readChoice(union.branches, 'a union', 'branch')
+    if (branch.kind === 'null') return null
+
+    if (union.isWrapped) {
+      this.enter()
+      const value = this.readValue(branch)
+      this.leave()
+      return this.wrap(branch, value)
+    }
+
+    const value = this.readValue(branch)
+    const isAmbiguous = union.overlaps[union.branches.indexOf(branch)] && needsWrapping(union, branch, value)
+    return isAmbiguous ? this.wrap(branch, value) : value
+  }
+
+  private wrap(branch: AvroType, value: unknown): PlainMap {
+    this.countValues(1)
+    const wrapped: PlainMap = {}
+    setKey(wrapped, nameBranch(branch), value)
+    return wrapped
+  }
+}
+
+/** Whether the values of a type are written as nothing. */
+function hasNoBytes(type: AvroType, seen = new Set<AvroType>()): boolean {
+  if (type.kind === 'fixed') return type.size === 0
+  if (type.kind !== 'record') return type.kind === 'null'
+  if (seen.has(type)) return true
+
+  seen.add(type)
+  return type.fields.every((field) => hasNoBytes(field.type, seen))
+}

@@ -1,0 +1,71 @@
+import {parseNanoTime} from '../../../base/units.ts'
+import {canFormatTime, toTime} from '../../plain.ts'
+import type {LogicalType} from './types.ts'
+
+type TimeType = LogicalType & {kind: 'int' | 'long'}
+
+/** In nanoseconds. */
+const MICROSECOND = 1000n
+const MILLISECOND = 1_000_000n
+const DAY = 86_400_000n * MILLISECOND
+
+/** The calendar repeats after this many years and days. */
+const CYCLE_YEARS = 400
+const CYCLE_DAYS = 146_097n
+
+/** Like parseNanoTime, and also for the years before 0 and after 9999 as they are printed: `+010000-01-01`. */
+function parseInstant(text: string): bigint | undefined {
+  const [, year, rest] = /^([+-]\d{6})(-.*)$/.exec(text) ?? []
+  if (year === undefined) return parseNanoTime(text)
+
+  const cycles = Math.floor((Number(year) - 2000) / CYCLE_YEARS)
+  const time = parseNanoTime(`${Number(year) - cycles * CYCLE_YEARS}${rest}`)
+  return time === undefined ? undefined : time + BigInt(cycles) * CYCLE_DAYS * DAY
+}
+
+/** A date and time without a zone. */
+const parseLocal = (text: string) => parseInstant(text.includes(':') ? `${text}Z` : text)
+
+function parseTimeOfDay(text: string): bigint | undefined {
+  const time = parseNanoTime(`1970-01-01T${text}Z`)
+  return time !== undefined && time < DAY ? time : undefined
+}
+
+/** A type whose numbers count units. It refuses texts that are more precise. */
+function count(name: string, unit: bigint, example: string, parse: (text: string) => bigint | undefined): TimeType {
+  return {
+    name,
+    kind: name === 'date' || name === 'time-millis' ? 'int' : 'long',
+    expects: `a whole number, or a text such as "${example}"`,
+    parse(value) {
+      const nanoseconds = typeof value === 'string' ? parse(value) : undefined
+      return nanoseconds === undefined || nanoseconds % unit !== 0n ? undefined : nanoseconds / unit
+    },
+  }
+}
+
+/** A type that is printed as text, if its value is one that dates can have. */
+function instant(name: string, unit: bigint, example: string): TimeType {
+  return {
+    ...count(name, unit, example, parseInstant),
+    format(value) {
+      // A number above 2^53 stands for the digits with which it is printed.
+      const nanoseconds = BigInt(Number.isSafeInteger(value) ? Number(value) : String(value)) * unit
+      if (!canFormatTime(nanoseconds)) return undefined
+      const text = toTime(nanoseconds)
+      return unit === DAY ? text.slice(0, text.indexOf('T')) : text
+    },
+  }
+}
+
+export const TIME_TYPES: TimeType[] = [
+  instant('date', DAY, '2026-01-31'),
+  instant('timestamp-millis', MILLISECOND, '2026-01-31T08:15:00.123Z'),
+  instant('timestamp-micros', MICROSECOND, '2026-01-31T08:15:00.123456Z'),
+  instant('timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789Z'),
+  count('local-timestamp-millis', MILLISECOND, '2026-01-31T08:15:00.123', parseLocal),
+  count('local-timestamp-micros', MICROSECOND, '2026-01-31T08:15:00.123456', parseLocal),
+  count('local-timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789', parseLocal),
+  count('time-millis', MILLISECOND, '08:15:00.123', parseTimeOfDay),
+  count('time-micros', MICROSECOND, '08:15:00.123456', parseTimeOfDay),
+]

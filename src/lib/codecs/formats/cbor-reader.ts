@@ -1,0 +1,199 @@
+import type {Integer} from '../../base/integers.ts'
+import {nanoTime} from '../../base/units.ts'
+import {canFormatTime, type PlainMap, readUnsigned, toPlainInteger, toPlainNumber} from '../plain.ts'
+import {BodyReader} from './body-reader.ts'
+import {Decimal} from './decimal.ts'
+
+/** The major types, in the first three bits of a value. */
+const UNSIGNED = 0
+const NEGATIVE = 1
+const BYTES = 2
+const TEXT = 3
+const ARRAY = 4
+const MAP = 5
+const TAG = 6
+
+/** In the other five bits: the items follow until a break. */
+const INDEFINITE = 31
+const BREAK = 0xff
+
+/** Tags whose contents need no tag in JSON. */
+const TIME_TEXT = 0
+const TIME_NUMBER = 1
+const BIG_UNSIGNED = 2
+const BIG_NEGATIVE = 3
+const SELF_DESCRIBED = 55799
+
+/**
+ * Reads CBOR (RFC 8949). The decoder of the library has no limits, refuses texts and bytes of indefinite length, and
+ * does not report repeated keys.
+ */
+export class CborReader extends BodyReader {
+  readBody(): unknown {
+    this.countValues(1)
+    const value = this.readValue()
+    this.finish()
+    return value
+  }
+
+  private readValue(): unknown {
+    const head = this.readByte()
+    switch (head >> 5) {
+      case UNSIGNED:
+        return toPlain(this.readArgument(head))
+      case NEGATIVE:
+        return negate(this.readArgument(head))
+      case BYTES:
+        return this.readByteString(head).toString('base64')
+      case TEXT:
+        return this.readTextString(head)
+      case ARRAY:
+        return this.readArray(head)
+      case MAP:
+        return this.readMap(head)
+      case TAG:
+        return this.readTagged(toPlain(this.readArgument(head)))
+      default:
+        return this.readSimple(head)
+    }
+  }
+
+  private readArgument(head: number): number | bigint {
+    const info = head & 31
+    if (info < 24) return info
+    if (info === 27) return this.body.readBigUInt64BE(this.take(8))
+    if (info > 27) throw this.unexpected(head)
+
+    const length = 1 << (info - 24)
+    return this.body.readUIntBE(this.take(length), length)
+  }
+
+  private readLength(head: number): number {
+    return Number(this.readArgument(head))
+  }
+
+  private unexpected(head: number): Error {
+    return new Error(`0x${head.toString(16)} is unexpected before byte ${this.at}`)
+  }
+
+  /** The number of items of an array or map; Infinity if they end with a break. */
+  private readCount(head: number): number {
+    if ((head & 31) === INDEFINITE) return Infinity
+    const count = this.readLength(head)
+    this.expectValues(count)
+    return count
+  }
+
+  private hasItem(index: number, count: number): boolean {
+    if (count !== Infinity) return index < count
+    if (this.body[this.at] === BREAK) {
+      this.at++
+      return false
+    }
+    this.countValues(1)
+    return true
+  }
+
+  /** Reads the chunks of a text or of bytes of indefinite length. */
+  private readChunks<T>(head: number, read: (length: number) => T): T[] {
+    const chunks: T[] = []
+    while (this.hasItem(chunks.length, Infinity)) {
+      const chunk = this.readByte()
+      if (chunk >> 5 !== head >> 5) throw this.unexpected(chunk)
+      chunks.push(read(this.readLength(chunk)))
+    }
+    return chunks
+  }
+
+  private readByteString(head: number): Buffer {
+    if ((head & 31) !== INDEFINITE) return this.readBytes(this.readLength(head))
+    return Buffer.concat(this.readChunks(head, (length) => this.readBytes(length)))
+  }
+
+  private readTextString(head: number): string {
+    if ((head & 31) !== INDEFINITE) return this.readText(this.readLength(head))
+    return this.readChunks(head, (length) => this.readText(length)).join('')
+  }
+
+  private readArray(head: number): unknown[] {
+    const count = this.readCount(head)
+    this.enter()
+    const array = count === Infinity ? [] : new Array<unknown>(count)
+    for (let i = 0; this.hasItem(i, count); i++) array[i] = this.readValue()
+    this.leave()
+    return array
+  }
+
+  private readMap(head: number): PlainMap {
+    const count = this.readCount(head)
+    this.enter()
+    const map: PlainMap = {}
+    let hasOtherKeys = false
+    for (let i = 0; this.hasItem(i, count); i++) {
+      const first = this.body[this.at] ?? 0
+      const isText = first >> 5 === TEXT
+      const isTimeText = first === ((TAG << 5) | TIME_TEXT)
+      const key = isText ? String(this.readValue()) : this.readOtherKey(() => this.readValue(), isTimeText)
+      hasOtherKeys ||= !isText
+      this.addEntry(map, key, this.readValue(), hasOtherKeys)
+    }
+    this.leave()
+    return map
+  }
+
+  private readTagged(tag: Integer): unknown {
+    const hasBytes = (this.body[this.at] ?? 0) >> 5 === BYTES
+    if ((tag === BIG_UNSIGNED || tag === BIG_NEGATIVE) && hasBytes) {
+      const unsigned = readUnsigned(this.readByteString(this.readByte()))
+      return tag === BIG_NEGATIVE ? negate(unsigned) : toPlainInteger(unsigned)
+    }
+
+    this.enter()
+    const contents = this.readValue()
+    this.leave()
+    if (tag === TIME_TEXT || tag === SELF_DESCRIBED) return contents
+    const time = tag === TIME_NUMBER ? formatSeconds(contents) : undefined
+    if (time !== undefined) return time
+
+    this.countValues(2)
+    return {tag, contents}
+  }
+
+  private readSimple(head: number): unknown {
+    if (head === 0xf4 || head === 0xf5) return head === 0xf5
+    // JSON has no undefined.
+    if (head === 0xf6 || head === 0xf7) return null
+    if (head === 0xf9) return toPlainNumber(fromHalf(this.body.readUInt16BE(this.take(2))))
+    if (head === 0xfa) return toPlainNumber(this.body.readFloatBE(this.take(4)))
+    if (head === 0xfb) return toPlainNumber(this.body.readDoubleBE(this.take(8)))
+    throw this.unexpected(head)
+  }
+}
+
+const toPlain = (value: number | bigint): Integer => (typeof value === 'number' ? value : toPlainInteger(value))
+
+const negate = (value: number | bigint): Integer => (typeof value === 'number' ? -1 - value : toPlain(-1n - value))
+
+/** Converts a float of 16 bits (RFC 8949, appendix D). */
+function fromHalf(half: number): number {
+  const sign = half & 0x8000 ? -1 : 1
+  const exponent = (half >> 10) & 31
+  const fraction = half & 1023
+  if (exponent === 0) return sign * fraction * 2 ** -24
+  if (exponent < 31) return sign * (fraction + 1024) * 2 ** (exponent - 25)
+  return fraction === 0 ? sign * Infinity : Number.NaN
+}
+
+/** The digits of the nanoseconds of the latest date. */
+const TIME_DIGITS = 22
+
+/** Formats seconds since the epoch, with at least milliseconds. Undefined if that would lose digits. */
+function formatSeconds(seconds: unknown): string | undefined {
+  if (Number.isInteger(seconds) && Math.abs(Number(seconds)) < 2 ** 40) {
+    return new Date(Number(seconds) * 1000).toISOString()
+  }
+
+  const nanoseconds = Decimal.from(seconds)?.toUnscaled(9, TIME_DIGITS)
+  if (nanoseconds === undefined || !canFormatTime(nanoseconds)) return undefined
+  return nanoTime(nanoseconds).replace(/(000){1,2}Z$/, 'Z')
+}

@@ -1,0 +1,22 @@
+import {quote} from '../../base/secrets.ts'
+import type {Codec} from '../codec.ts'
+import {parseExactNumber} from './json-numbers.ts'
+import {JsonParser} from './json-parser.ts'
+
+/**
+ * Encodes a text that is valid JSON.
+ *
+ * @throws Error if the body would not have what the text says
+ */
+export function encodeJson(text: string, codec: Codec): Uint8Array {
+  const parser = new JsonParser(text, {
+    parseNumber: codec.parseNumber ?? parseExactNumber,
+    onRepeatedKey(key) {
+      throw new Error(`it has the key ${quote(key)} twice`)
+    },
+    onEscapedText(escaped) {
+      if (!escaped.isWellFormed()) throw new Error('a text has half of a surrogate pair, which UTF-8 cannot store')
+    },
+  })
+  return codec.encode(parser.readValue())
+}

@@ -1,0 +1,180 @@
+import {toInteger} from '../../../base/integers.ts'
+import {quote} from '../../../base/secrets.ts'
+import {type JsonObject, setKey} from './json-object.ts'
+import {type FieldType, type FindType, getField, type MessageType, NULL_VALUE, type ProtoField} from './model.ts'
+import {Notes} from './notes.ts'
+import {shortenFloat, shortenFloats} from './numbers.ts'
+import {createDefault, MessageReader, type Values} from './read.ts'
+import {checkDepth, ValueCounter} from './reader.ts'
+import {type ProtoTime, printDuration, printFieldMask, printTimestamp} from './text-forms.ts'
+
+/**
+ * `json` is the JSON format of Protobuf, and `defaults` adds the fields that have their default value. `inspect` also
+ * adds the names of the schema, and has 64-bit integers as numbers.
+ */
+export type DecodeMode = 'json' | 'defaults' | 'inspect'
+
+/** The types whose values are read as JSON has them. */
+const UNCHANGED = new Set(['string', 'bool', 'int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'])
+
+/** Converts one body to JSON. */
+export class BodyDecoder {
+  private readonly mode: DecodeMode
+  private readonly findType: FindType
+  private readonly counter = new ValueCounter()
+  private readonly notes = new Notes()
+
+  constructor(mode: DecodeMode, findType: FindType) {
+    this.mode = mode
+    this.findType = findType
+  }
+
+  decode(type: MessageType, body: Buffer, note?: (text: string) => void): unknown {
+    const reader = new MessageReader(body, this.counter, this.notes)
+    const values = reader.read(type, 1)
+    // Nearly all bytes can be read as any message.
+    if (body.length > 0 && !reader.hasKnownField) throw new Error('it has none of its fields')
+
+    const result = this.convertMessage(type, values, 1)
+    const missing = note && this.notes.describe()
+    if (missing) note(missing)
+    return result
+  }
+
+  private convertMessage(type: MessageType, values: Values, depth: number): unknown {
+    checkDepth(depth)
+    switch (type.form) {
+      case undefined:
+        return this.convertFields(type, values, depth, {})
+      case 'timestamp':
+        return printTimestamp(toTime(values))
+      case 'duration':
+        return printDuration(toTime(values))
+      case 'fieldMask':
+        return printFieldMask((values.paths ?? []) as string[])
+      case 'wrapper':
+        return this.convertField(getField(type, 1), values, depth)
+      case 'value':
+        return this.convertJsonValue(type, values, depth)
+      case 'any':
+        return this.convertAny(values, depth)
+    }
+  }
+
+  private convertFields(type: MessageType, values: Values, depth: number, result: JsonObject): JsonObject {
+    const missing = type.required.find(({name}) => values[name] === undefined)
+    if (missing) throw new Error(`the required field ${missing.name} of ${type.name} is missing`)
+
+    for (const field of this.listShownFields(type, values)) {
+      const value = this.convertField(field, values, depth)
+      setKey(result, field.jsonName, value)
+
+      const hasSecondName = this.mode === 'inspect' && field.name !== field.jsonName
+      if (hasSecondName && type.byJsonName.get(field.name) === field) {
+        Object.defineProperty(result, field.name, {value})
+      }
+    }
+    return result
+  }
+
+  /** In the order of the schema. The time does not depend on the number of optional fields that are absent. */
+  private listShownFields(type: MessageType, values: Values): ProtoField[] {
+    const hasDefaults = this.mode !== 'json'
+    const fields = hasDefaults ? [...type.withoutPresence] : []
+    let isSorted = true
+    for (const name of Object.keys(values)) {
+      const field = type.byName.get(name)
+      const value = values[name]
+      if (!field || value === undefined) continue
+      if (!field.hasPresence && (hasDefaults || isDefault(value))) continue
+
+      isSorted &&= field.index > (fields.at(-1)?.index ?? -1)
+      fields.push(field)
+    }
+    return isSorted ? fields : fields.sort((a, b) => a.index - b.index)
+  }
+
+  private convertField(field: ProtoField, values: Values, depth: number): unknown {
+    const {type} = field
+    const value = values[field.name]
+    if (value === undefined) this.counter.add()
+    if (field.isRepeated) return this.convertList(type, (value ?? []) as unknown[], depth)
+    if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
+
+    const map: JsonObject = {}
+    for (const [key, item] of (value ?? []) as Map<string, unknown>) {
+      setKey(map, key, this.convertValue(type, item, depth))
+    }
+    return map
+  }
+
+  private convertList(type: FieldType, list: unknown[], depth: number): unknown[] {
+    if (UNCHANGED.has(type.kind)) return list
+    if (type.kind === 'double' && list.every(Number.isFinite)) return list
+    if (type.kind === 'float' && list.every(Number.isFinite)) return shortenFloats(list as number[])
+    return list.map((item) => this.convertValue(type, item, depth))
+  }
+
+  private convertValue(type: FieldType, value: unknown, depth: number): unknown {
+    switch (type.kind) {
+      case 'string':
+        return value
+      case 'message':
+        return this.convertMessage(type, value as Values, depth + 1)
+      case 'enum':
+        if (type.name === NULL_VALUE && value === 0) return null
+        return type.names.get(value as number) ?? value
+      case 'int64':
+      case 'uint64':
+      case 'sint64':
+      case 'fixed64':
+      case 'sfixed64':
+        if (this.mode !== 'inspect') return String(value)
+        return typeof value === 'bigint' ? toInteger(value) : value
+      case 'float':
+        return Number.isFinite(value) ? shortenFloat(value as number) : String(value)
+      case 'double':
+        return Number.isFinite(value) ? value : String(value)
+      case 'bytes':
+        return (value as Buffer).toString('base64')
+      default:
+        return value
+    }
+  }
+
+  /** A google.protobuf.Value. */
+  private convertJsonValue(type: MessageType, values: Values, depth: number): unknown {
+    const {number_value: number} = values
+    // As text, it would be read as a string_value.
+    if (number !== undefined && !Number.isFinite(number)) {
+      throw new Error(`a ${type.name} is ${number}, which JSON does not have`)
+    }
+    if (values.struct_value) return this.convertField(getField(type, 5), values, depth)
+    if (values.list_value) return this.convertField(getField(type, 6), values, depth)
+    return number ?? values.string_value ?? values.bool_value ?? null
+  }
+
+  private convertAny(any: Values, depth: number): JsonObject {
+    const url = (any.type_url ?? '') as string
+    const bytes = (any.value ?? Buffer.alloc(0)) as Buffer
+    if (url === '' && bytes.length === 0) return {}
+
+    const type = this.findType(url)
+    if (!type) {
+      this.notes.add(`has an Any of the type ${quote(url)}, which the schema lacks, and shows its bytes as "@value"`)
+      return {'@type': url, '@value': bytes.toString('base64')}
+    }
+
+    const values = new MessageReader(bytes, this.counter, this.notes).read(type, depth + 1)
+    if (type.form) return {'@type': url, value: this.convertMessage(type, values, depth + 1)}
+    return this.convertFields(type, values, depth + 1, {'@type': url})
+  }
+}
+
+const toTime = ({seconds = 0, nanos = 0}: Values): ProtoTime => ({seconds: Number(seconds), nanos: Number(nanos)})
+
+/** For fields without presence, which are never messages. JSON prints -0 as 0, so it counts as the default. */
+function isDefault(value: unknown): boolean {
+  if (typeof value === 'object') return (value as {length?: number}).length === 0
+  return value === '' || value === false || value === 0
+}

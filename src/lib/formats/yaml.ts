@@ -1,0 +1,379 @@
+import {
+  Composer,
+  Document,
+  type DocumentOptions,
+  type ErrorCode,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  type ParseOptions,
+  Parser,
+  type SchemaOptions,
+  YAMLParseError,
+} from 'yaml'
+import {UsageError} from '../base/errors.ts'
+import {nearest} from '../base/flag-words.ts'
+import {quote} from '../base/secrets.ts'
+import {MAX_DEPTH} from './json-file.ts'
+import {replaceAliases} from './yaml-aliases.ts'
+
+class TooDeep extends Error {
+  readonly at: number
+
+  constructor(at: number) {
+    super()
+    this.at = at
+  }
+}
+
+/** Stops at MAX_DEPTH levels. The parser's stack has an entry for each level, and one for the document. */
+class LimitedParser extends Parser {
+  override *next(source: string) {
+    yield* super.next(source)
+    if (this.stack.length > MAX_DEPTH + 1) throw new TooDeep(this.offset)
+  }
+}
+
+type Options = ParseOptions & DocumentOptions & SchemaOptions & {prettyErrors: false}
+
+/** Like parseYamlDocuments, for a file with a single document. */
+export function parseYaml(text: string, options: Options): Document.Parsed {
+  const [document, second] = parseYamlDocuments(text, options)
+  if (second) document!.errors.push(problem(second.range[0], 'there is more than one YAML document', 'MULTIPLE_DOCS'))
+  return document!
+}
+
+/**
+ * Like the library's parseAllDocuments, but safe for any text: deep nesting and aliases cannot exhaust the stack or
+ * memory, or take minutes. These errors, and Markdown code fences, are added to `errors`. Aliases are replaced by their
+ * values.
+ *
+ * @returns at least one document
+ */
+function parseYamlDocuments(written: string, options: Options): Document.Parsed[] {
+  // The library does not support a single CR as the end of a line, nor joined files with byte order marks or JSON.
+  const text = written
+    .replace(/\r(?!\n)/g, '\n')
+    .replace(/^\uFEFF/gm, '')
+    .replace(BETWEEN_OBJECTS, `}$1${SEPARATOR}{`)
+  const fence = text.search(/\S/)
+  if (text.startsWith('```', fence)) return [failed(fence, 'remove the lines with ``` around the YAML')]
+  // Columns in errors do not count the inserted separator.
+  const addLine = (start: number) =>
+    options.lineCounter?.addNewLine(text.startsWith(SEPARATOR, start) ? start + SEPARATOR.length : start)
+  const parser = new LimitedParser(addLine)
+  try {
+    const composer = new Composer({...options, uniqueKeys: false})
+    const documents = [...composer.compose(parser.parse(text), true, text.length)] as Document.Parsed[]
+    for (const document of documents) {
+      for (const error of document.errors) if (NEEDS_QUOTES.includes(error.code)) error.message += '; put it in quotes'
+      replaceAliases(document, (at, message) => document.errors.push(problem(at, message)))
+      const space = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
+      if (space >= 0) document.errors.unshift(problem(space, 'replace the no-break space here by an ordinary one'))
+    }
+    return documents
+  } catch (error) {
+    if (!(error instanceof TooDeep)) throw error
+    return [failed(error.at, `it is nested more than ${MAX_DEPTH} levels deep`)]
+  }
+}
+
+/**
+ * Matches the end of a JSON object and the start of the next one, as in the joined output of several commands. Within a
+ * document, they are separated by a comma.
+ */
+const BETWEEN_OBJECTS = /\}(\s*\n)\{/g
+/** Starts a document. People write a space or a line end instead of the tab. */
+const SEPARATOR = '---\t'
+
+/** A no-break space in text copied from a web page: after a key, or as indentation. */
+const NO_BREAK_SPACE = /\u00a0(?<=^[ -]*([\w-]+:)?\u00a0)/m
+
+/** Errors in a text that begins with a special character, such as * or >. */
+const NEEDS_QUOTES: ErrorCode[] = ['BAD_ALIAS', 'BAD_SCALAR_START']
+
+const problem = (at: number, message: string, code: ErrorCode = 'IMPOSSIBLE') =>
+  new YAMLParseError([at, at + 1], code, message)
+
+function failed(at: number, message: string): Document.Parsed {
+  const document = new Document() as Document.Parsed
+  document.errors.push(problem(at, message))
+  return document
+}
+
+/** A YAML value with its offset for errors. The node is null for a key without a value. */
+export type YamlValue = {node: Node | null; at: number}
+/** `keyAt` is the offset of the key. */
+export type YamlEntry = YamlValue & {key: string; keyAt: number}
+
+/** Further errors are only counted. */
+const MAX_SHOWN = 10
+
+/**
+ * A YAML document that collects errors, so that one run reports all of them. Values are read as written (YAML's
+ * failsafe schema): `010`, `1e6` and `no` mean the same as for a flag. Anchors and aliases work.
+ */
+export class YamlDocument {
+  private readonly lines = new LineCounter()
+  private readonly documents: Document.Parsed[]
+  private readonly faults = new Map<string, number>()
+  private readonly written: string
+  private readonly file: string
+  private readonly hint: string
+  private json?: boolean
+
+  /**
+   * @param file the name in errors
+   * @param hint where the format is described
+   * @param parse parseYamlDocuments for a file with several documents
+   */
+  constructor(text: string, file: string, hint: string, parse: (text: string, options: Options) => Parsed = parseYaml) {
+    this.written = text
+    this.file = file
+    this.hint = hint
+    this.documents = [parse(text, {schema: 'failsafe', lineCounter: this.lines, prettyErrors: false})].flat()
+    for (const {errors} of this.documents)
+      for (const {pos, message} of errors) this.fault(pos[0], `not YAML: ${withoutQuotes(message)}`)
+    this.throwFaults()
+  }
+
+  /** Reads a file that may have several documents. */
+  static ofMany(text: string, file: string, hint: string): YamlDocument {
+    return new YamlDocument(text, file, hint, parseYamlDocuments)
+  }
+
+  get root(): YamlValue {
+    return this.roots[0]!
+  }
+
+  get roots(): YamlValue[] {
+    return this.documents.map(({contents}) => ({node: contents, at: contents?.range?.[0] ?? 0}))
+  }
+
+  /** Whether the text consists of JSON, and so was probably written by a program. */
+  get isJson(): boolean {
+    this.json ??= isJson(this.written)
+    return this.json
+  }
+
+  /** The file, line and column of an offset. */
+  place(at: number): string {
+    const {line, col} = this.lines.linePos(at)
+    return `${this.file}:${Math.max(line, 1)}:${Math.max(col, 1)}`
+  }
+
+  /** Adds an error at an offset. Repeated errors, as in the stages of a sweep, are added once. */
+  fault(at: number, problem: string): void {
+    this.faults.set(`${this.place(at)}: ${problem}`, at)
+  }
+
+  /** All errors in order, each with file, line and column. */
+  get problems(): string[] {
+    return [...this.faults].toSorted(([, a], [, b]) => a - b).map(([text]) => text)
+  }
+
+  /** @throws UsageError with the first errors */
+  throwFaults(): void {
+    const sorted = this.problems
+    if (sorted.length === 0) return
+    const more = sorted.length - MAX_SHOWN
+    const shown = more > 0 ? [...sorted.slice(0, MAX_SHOWN), `and ${more} more`] : sorted
+    throw new UsageError(shown.join('\n'), this.hint)
+  }
+
+  /**
+   * Returns the entries of a mapping, including those that it merges (`<<: *base`). If the value is not a mapping, adds
+   * an error and returns none.
+   *
+   * @param what names the mapping
+   */
+  entries({node, at}: YamlValue, what: string): Map<string, YamlEntry> {
+    const entries = new Map<string, YamlEntry>()
+    if (!isMap<Node, Node | null>(node)) {
+      this.fault(at, `${what} is written as lines of NAME: VALUE`)
+      return entries
+    }
+    const merged: YamlValue[] = []
+    for (const {key: keyNode, value} of node.items) {
+      const keyAt = keyNode.range?.[0] ?? at
+      const key = isScalar(keyNode) ? String(keyNode.value) : ''
+      const entry = {key, keyAt, node: value, at: isEmpty(value) ? keyAt : (value?.range?.[0] ?? keyAt)}
+      if (key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN') merged.push(entry)
+      else entries.set(key, entry)
+    }
+    // An earlier mapping in the list has precedence.
+    for (const base of merged.flatMap((entry) => (this.isList(entry) ? this.items(entry, '<<') : [entry])))
+      for (const [key, entry] of this.entries(base, 'what << merges')) if (!entries.has(key)) entries.set(key, entry)
+    return entries
+  }
+
+  /**
+   * Returns the items of a list. If the value is not a list, adds an error and returns none.
+   *
+   * @param example a valid list; without one, the list may be empty
+   */
+  items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
+    if (!isSeq<Node | null>(node)) this.fault(at, `${name} is a list, for example ${example ?? '[a, b]'}`)
+    else if (node.items.length === 0 && example) this.fault(at, `${name} is empty`)
+    else return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
+    return []
+  }
+
+  isList({node}: YamlValue): boolean {
+    return isSeq(node)
+  }
+
+  isMapping({node}: YamlValue): boolean {
+    return isMap(node)
+  }
+
+  /** Whether the value is missing, `null` or `~`. These words in quotes are texts. */
+  isNull({node}: YamlValue): boolean {
+    return node === null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/i.test(String(node.value)))
+  }
+
+  /** Whether the value is missing or an empty text. */
+  isBlank({node}: YamlValue): boolean {
+    return isEmpty(node)
+  }
+
+  /** Returns the text of a single value. For any other value, adds an error and returns undefined. */
+  text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
+    const tag = node?.tag
+    if (isSeq(node)) this.fault(at, `${name} is one value, not a list`)
+    else if (isMap(node)) this.fault(at, `${name} is one value, not a mapping`)
+    else if (tag && /^!./.test(tag)) this.fault(at, `${name}: the tag ${tag} is not supported`)
+    else if (isScalar(node) && node.type === 'BLOCK_FOLDED' && node.value === '')
+      this.fault(at, `${name}: put ">" in quotes; without them, it begins a text of several lines`)
+    else if (!isScalar(node) || (!mayBeEmpty && String(node.value).trim() === '')) this.fault(at, `${name} is empty`)
+    else return String(node.value)
+    return undefined
+  }
+
+  /** Returns the value if it is one of `known`. Otherwise adds an error and returns undefined. */
+  oneOf<T extends string>(value: YamlValue, name: string, known: readonly T[]): T | undefined {
+    const text = this.text(value, name)
+    const found = known.find((one) => one === text)
+    if (found || text === undefined) return found
+    const near = nearest(text, [...known])
+    this.fault(value.at, `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${list(known)}`}`)
+    return undefined
+  }
+
+  /**
+   * Adds an error for each unknown key, with the closest known one.
+   *
+   * @param what the owner of the keys: `a stage`
+   * @param others describes the known keys, if there are not too many
+   */
+  checkKeys(entries: Map<string, YamlEntry>, known: readonly string[], what: string, others = list(known)): void {
+    for (const {key, keyAt} of entries.values()) {
+      if (known.includes(key)) continue
+      const near = nearest(key, [...known])
+      const advice = near ? `did you mean ${near}?` : others && `it has ${others}`
+      this.fault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
+    }
+  }
+
+  /** Adds an error for each duplicate name. @param what the kind of the named things: `stages` */
+  checkNames(named: {name: string; at: number}[], what: string): void {
+    const seen = new Set<string>()
+    for (const {name, at} of named) {
+      if (seen.has(name)) this.fault(at, `two ${what} are called ${quote(name)}; give one another name`)
+      seen.add(name)
+    }
+  }
+}
+
+/** Removes quotations of the file from an error of the library, because they may be secrets. */
+const withoutQuotes = (message: string) => message.split(': ', 1)[0]!.replace(/^The .* tag/s, 'the tag')
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(`[${text.replace(BETWEEN_OBJECTS, '},$1{')}]`)
+    return true
+  } catch {
+    return false
+  }
+}
+
+type Parsed = Document.Parsed | Document.Parsed[]
+
+const isEmpty = (node: Node | null) => node === null || (isScalar(node) && node.value === '')
+
+/** Joins names: `a, b and c`. */
+export const list = (names: readonly string[]): string =>
+  names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
+
+/** The parts of a flag's declaration that are needed to read its value from a file. */
+export type YamlFlag = {
+  type: 'boolean' | 'option'
+  aliases?: string[]
+  multiple?: boolean
+  options?: readonly string[]
+  parse: (text: string, context: object, options: object) => Promise<unknown>
+}
+
+/** Returns the value of a field that corresponds to a flag. If it is invalid, adds an error and returns undefined. */
+export async function flagValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
+  const {key} = field
+  if (flag.multiple) {
+    const items = document.isList(field) ? document.items(field, key, '[a, b]') : [field]
+    const values = await Promise.all(items.map((item) => oneValue(document, {...field, ...item}, flag)))
+    return values.length > 0 && values.every((value) => value !== undefined) ? values : undefined
+  }
+  return oneValue(document, field, flag)
+}
+
+async function oneValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
+  const {key, at} = field
+  const text = document.text(field, key)
+  if (text === undefined) return undefined
+  if (flag.type === 'boolean') {
+    if (text === 'true' || text === 'false') return text === 'true'
+    document.fault(at, `${key}: ${quote(text)} is neither true nor false`)
+    return undefined
+  }
+  if (flag.options && !flag.options.includes(text)) {
+    document.fault(at, `${key}: ${quote(text)} is none of ${list(flag.options)}`)
+    return undefined
+  }
+  try {
+    return await flag.parse(text, {}, {...flag, name: key})
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    document.fault(at, inFields(error))
+    return undefined
+  }
+}
+
+/** Converts an error about flags to one about fields, which have no dashes. */
+const inFields = ({detail, hint}: UsageError) =>
+  [detail, hint]
+    .filter(Boolean)
+    .join('; ')
+    .replaceAll(/(^|[\s(])--(?=[a-z])/g, '$1')
+
+/**
+ * Returns the result of `make`. If the fields contradict each other, adds an error and returns undefined.
+ *
+ * @param fields by flag name
+ * @param at the offset of the mapping
+ */
+export function validFields<T>(
+  document: YamlDocument,
+  fields: Map<string, YamlEntry>,
+  at: number,
+  make: () => T,
+): T | undefined {
+  try {
+    return make()
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    const named = [...fields].find(([name]) => new RegExp(`^(--)?${name}\\b`).test(error.detail))
+    document.fault(named?.[1].at ?? at, inFields(error))
+    return undefined
+  }
+}

@@ -1,0 +1,289 @@
+import {
+  closeSync,
+  fstatSync,
+  fsyncSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readlinkSync,
+  readSync,
+  realpathSync,
+  rmSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import {dirname, join, resolve} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import {decodeText} from '../base/decode-text.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
+import {quote} from '../base/secrets.ts'
+import {renameFile, retryWhileLocked} from './platform.ts'
+
+export {decodeText}
+
+/** Whether an error means that the file does not exist. */
+export function isMissing(error: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '')
+}
+
+/** The status of a file, or undefined if it does not exist. */
+export function statIfExists(path: string): Stats | undefined {
+  try {
+    return statSync(path, {throwIfNoEntry: false})
+  } catch (error) {
+    // For a path below a file, Node 20 throws, and newer versions do not.
+    if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return undefined
+    throw error
+  }
+}
+
+/** The text of a file, or undefined if it does not exist. */
+export function readIfExists(path: string): string | undefined {
+  try {
+    return decodeText(readWhole(path), quote(path))
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}
+
+/**
+ * Replaces a file atomically, also if the machine crashes: readers see the old or the new content. By default only the
+ * owner may read it (0600). A symbolic link is kept and its target replaced. Pipes and devices are written to.
+ */
+export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
+  const stream = streamAt(path)
+  if (stream !== undefined) {
+    writeFileSync(stream, text)
+    return
+  }
+  const target = followLink(path)
+  const temporary = join(dirname(target), `.${crypto.randomUUID()}.tmp`)
+  try {
+    writeWhole(temporary, text, {flags: 'wx', mode, sync: true})
+    renameFile(temporary, target)
+  } catch (error) {
+    rmSync(temporary, {force: true})
+    const failed = error as NodeJS.ErrnoException
+    // Errors name the file that the user knows, or its missing folder.
+    if (failed.path === temporary) failed.path = failed.code === 'ENOENT' ? dirname(target) : path
+    throw error
+  }
+}
+
+/**
+ * The path or descriptor to write to if a path is a pipe, a device or an open file of this process (`/dev/stdout`,
+ * `>(…)` in a shell). Undefined for files that can be replaced.
+ */
+export function streamAt(path: string): string | number | undefined {
+  const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
+  if (descriptor !== undefined) return Number(descriptor)
+  return statIfExists(path)?.isFile() === false ? path : undefined
+}
+
+const STANDARD: {[path: string]: number} = {'/dev/stdout': 1, '/dev/stderr': 2}
+
+/** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
+export function writeOwnFile(path: string, text: string | Uint8Array): void {
+  makeFolder(dirname(path), 0o700)
+  replaceFile(path, text)
+}
+
+/** Like `writeOwnFile`, for a file named on the command line: reports if it replaces one. */
+export function writeNamedFile(path: string, text: string, warn: (text: string) => void): void {
+  const reportReplaced = watchReplacement(path, warn)
+  writeOwnFile(path, text)
+  reportReplaced()
+}
+
+/**
+ * Call this before writing a file that the user named, and the returned function afterwards. It reports if a file with
+ * content was replaced.
+ */
+export function watchReplacement(path: string, warn: (text: string) => void): () => void {
+  const isReplacing = hasContent(path)
+  return () => {
+    if (isReplacing) warn(`Replaced the existing file ${path}`)
+  }
+}
+
+function hasContent(path: string): boolean {
+  try {
+    return streamAt(path) === undefined && statSync(path).size > 0
+  } catch {
+    // If the path is invalid, writing fails with a better error.
+    return false
+  }
+}
+
+/** The target of a path, which may not exist yet. */
+export function followLink(path: string): string {
+  try {
+    return realpathSync(path)
+  } catch (error) {
+    if (!isMissing(error)) throw error
+    const link = lstatSync(path, {throwIfNoEntry: false})?.isSymbolicLink()
+    return link ? resolve(dirname(path), readlinkSync(path)) : path
+  }
+}
+
+/** A process that holds the lock longer than this (ms) is considered dead. The work takes milliseconds. */
+const LOCK_TIMEOUT_MS = 5000
+
+/**
+ * Runs `work` while holding a lock file, whose folder is created if missing (0700). A lock is broken if its holder does
+ * not change for five seconds. Clocks, process IDs and host names are not compared, because machines and containers may
+ * share a home folder. `work` is synchronous, so that a signal handler cannot interrupt it.
+ */
+export async function withLock<T>(path: string, work: () => T, timeout = LOCK_TIMEOUT_MS): Promise<T> {
+  makeFolder(dirname(path), 0o700)
+  const holder = crypto.randomUUID()
+  await acquire(path, holder, timeout)
+  try {
+    return work()
+  } finally {
+    if (readIfExists(path) === holder) rmSync(path, {force: true})
+  }
+}
+
+async function acquire(path: string, holder: string, timeout: number): Promise<void> {
+  let seen: string | undefined
+  let since = 0
+  while (!createFile(path, holder)) {
+    const other = readIfExists(path)
+    const now = performance.now()
+    if (other !== seen || other === undefined) {
+      seen = other
+      since = now
+    } else if (now - since > 2 * timeout) {
+      throw new CliError(`the lock is stuck: ${path}`, {hint: `remove it: rm ${path}*`})
+    } else if (now - since > timeout) {
+      breakLock(path, other)
+    }
+    await sleep(2 + Math.random() * 10)
+  }
+}
+
+/**
+ * Removes the lock of a dead process. Only the process that creates the marker may do so, after checking again.
+ * Otherwise a slow process could remove a new lock.
+ */
+function breakLock(path: string, dead: string): void {
+  const marker = `${path}.${dead}`
+  if (!createFile(marker, '')) return
+  if (readIfExists(path) === dead) rmSync(path, {force: true})
+  rmSync(marker, {force: true})
+}
+
+/** @returns false if the file exists */
+function createFile(path: string, text: string): boolean {
+  try {
+    retryWhileLocked(() => writeWhole(path, text, {flags: 'wx', mode: 0o600}))
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
+    throw error
+  }
+}
+
+export type FileOptions = {
+  /** The file's name in errors (default: its path in quotes). */
+  name?: string
+  /** In bytes (default: 16 MiB). */
+  maxSize?: number
+  /** The exit code if the file does not exist (default: usage error). */
+  absentCode?: number
+}
+
+/**
+ * Reads a file named on the command line.
+ *
+ * @throws CliError naming the file if it does not exist, cannot be read or is too large
+ */
+export function readNamedBytes(file: string, {name = quote(file), maxSize, absentCode}: FileOptions = {}): Buffer {
+  try {
+    return readWhole(file, maxSize, name)
+  } catch (error) {
+    if (error instanceof CliError) throw error
+    if (isMissing(error)) throw new CliError(`${name}: there is no such file`, {exitCode: absentCode ?? ExitCode.Usage})
+    const {code, message} = error as NodeJS.ErrnoException
+    throw new CliError(code === 'EISDIR' ? `${name} is a folder` : `${name} cannot be read: ${message}`)
+  }
+}
+
+/** Reads text in UTF-8 or UTF-16. @throws CliError like readNamedBytes and decodeText */
+export const readNamedFile = (file: string, options: FileOptions = {}): string =>
+  decodeText(readNamedBytes(file, options), options.name ?? quote(file))
+
+type Options = {
+  /** `wx` fails with EEXIST if the file exists. */
+  flags: 'w' | 'wx'
+  mode?: number
+  /** Waits until the data is on the disk, so that a renamed file is never empty after a power failure. */
+  sync?: boolean
+}
+
+/** Writes a file, and removes it again if that fails, for example on a full disk. */
+export function writeWhole(path: string, data: string | Uint8Array, {flags, mode, sync}: Options): void {
+  const fd = openSync(path, flags, mode)
+  try {
+    writeFileSync(fd, data)
+    if (sync) fsyncSync(fd)
+  } catch (error) {
+    rmSync(path, {force: true})
+    throw error
+  } finally {
+    closeSync(fd)
+  }
+}
+
+/** In bytes; more than any configuration file needs. */
+export const MAX_FILE_SIZE = 16 * 2 ** 20
+
+/**
+ * Reads a file, pipe or device to its end.
+ *
+ * @throws CliError as soon as it exceeds `maxSize` bytes, so that endless input fails too
+ */
+export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(path)): Buffer {
+  const fd = openSync(path, 'r')
+  try {
+    const {size} = fstatSync(fd)
+    const chunks: Buffer[] = []
+    for (let total = 0; ; ) {
+      if (Math.max(size, total) > maxSize) throw tooLarge(name, maxSize)
+      const chunk = Buffer.allocUnsafe(Math.max(size - total + 1, 64 * 1024))
+      const length = readSync(fd, chunk)
+      if (length === 0) return Buffer.concat(chunks, total)
+      chunks.push(chunk.subarray(0, length))
+      total += length
+    }
+  } finally {
+    closeSync(fd)
+  }
+}
+
+export function tooLarge(name: string, maxSize: number): CliError {
+  const [size, unit] = maxSize < 2 ** 20 ? [maxSize / 1024, 'KiB'] : [maxSize / 2 ** 20, 'MiB']
+  return new CliError(`${name} is too large: the maximum is ${size} ${unit}`)
+}
+
+/**
+ * Creates a folder and its missing parents. Node's `recursive` option loops forever below folders such as `/proc`.
+ *
+ * @returns the topmost folder created, or undefined if all existed
+ */
+export function makeFolder(path: string, mode?: number): string | undefined {
+  if (statIfExists(path)?.isDirectory()) return undefined
+  const parent = dirname(path)
+  const topmost = parent === path ? undefined : makeFolder(parent, mode)
+  try {
+    mkdirSync(path, {mode})
+  } catch (error) {
+    // Another process may have created it.
+    if (!statIfExists(path)?.isDirectory()) throw error
+    return topmost
+  }
+  return topmost ?? path
+}

@@ -1,0 +1,117 @@
+import {renameSync} from 'node:fs'
+import {isAbsolute, join} from 'node:path'
+import {CliError} from '../base/errors.ts'
+
+/**
+ * Differences between Linux, macOS and Windows. test/layers.test.ts checks that all other code uses this module. The
+ * system is a parameter, so that each variant can be tested anywhere; other systems are treated like Linux.
+ * docs/development.md lists the differences.
+ */
+
+type Environment = Record<string, string | undefined>
+
+/** The name of the system in Node: `linux`, `darwin`, `win32`. */
+export const SYSTEM = process.platform
+export const isWindows = SYSTEM === 'win32'
+
+/**
+ * The home folder: HOME, or that of the user database, as in the Go client. On Windows it is always the user profile,
+ * because Unix shells set HOME to other folders.
+ *
+ * @throws CliError if neither exists
+ */
+export function homeFolder(env: Environment = process.env, platform = SYSTEM): string {
+  const given = platform === 'win32' ? env.USERPROFILE : env.HOME
+  try {
+    return given || process.getBuiltinModule('node:os').userInfo().homedir
+  } catch (cause) {
+    throw new CliError('no home folder is known for this user', {hint: 'set HOME to a folder of yours', cause})
+  }
+}
+
+/**
+ * A cache folder of this program below XDG_CACHE_HOME or ~/.cache. Relative paths in XDG_CACHE_HOME are ignored, as the
+ * specification requires.
+ */
+export function ownCache(name: string, env: Environment = process.env): string {
+  const {XDG_CACHE_HOME: cache} = env
+  return join(cache && isAbsolute(cache) ? cache : join(homeFolder(env), '.cache'), 'nats', name)
+}
+
+/** XDG_DATA_HOME or ~/.local/share. */
+export const dataHome = (): string => process.env.XDG_DATA_HOME || join(homeFolder(), '.local', 'share')
+
+/** The configuration folder shared with the Go client: `nats` below XDG_CONFIG_HOME or ~/.config. */
+export const configFolder = (): string => join(process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'), 'nats')
+
+export const programFile = (name: string, platform = SYSTEM): string => (platform === 'win32' ? `${name}.exe` : name)
+
+/** How long (ms) to retry while a reader, virus scanner or indexer blocks a file on Windows. */
+const HELD_MS = 1000
+
+/** Retries a file operation on Windows while another program has the file open, for up to a second. */
+export function retryWhileLocked<T>(act: () => T, platform = SYSTEM): T {
+  const began = performance.now()
+  for (;;) {
+    try {
+      return act()
+    } catch (error) {
+      const {code = ''} = error as NodeJS.ErrnoException
+      const isHeld = platform === 'win32' && ['EPERM', 'EACCES', 'EBUSY'].includes(code)
+      if (!isHeld || performance.now() - began > HELD_MS) throw error
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+    }
+  }
+}
+
+/** Renames a file atomically, replacing an existing one. */
+export const renameFile = (from: string, to: string): void => retryWhileLocked(() => renameSync(from, to))
+
+/** Device names are reserved with any extension: `aux.txt` too. */
+const DEVICE = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin\$|conout\$) *(\.|$)/i
+
+/**
+ * Why Windows does not allow a file name; undefined for valid names and on other systems. `a:b` would be written to a
+ * hidden stream of the file `a`, `..\b` outside the folder.
+ */
+export function nameFault(name: string, platform = SYSTEM): string | undefined {
+  if (platform !== 'win32') return undefined
+  const [character] = /[<>:"/\\|?*\u0000-\u001f]/.exec(name) ?? []
+  if (character) return `has a ${JSON.stringify(character)}, which Windows allows in no file name`
+  if (/[. ]$/.test(name)) return 'ends with a dot or a space, which Windows allows for no file name'
+  return DEVICE.test(name) ? 'is the name of a device on Windows' : undefined
+}
+
+/** A key that is equal for names of the same file: macOS and Windows ignore case and the Unicode form of accents. */
+export const fileKey = (name: string, platform = SYSTEM): string =>
+  platform === 'win32' || platform === 'darwin' ? name.normalize().toLowerCase() : name
+
+/** A path with `/` as separator, as in object names. */
+export const withSlashes = (path: string, platform = SYSTEM): string =>
+  platform === 'win32' ? path.replaceAll('\\', '/') : path
+
+/**
+ * `spawn` options for a background process that must not receive Ctrl+C. On Windows a detached process would open a
+ * window and outlive this program, so it gets a hidden console instead.
+ */
+export const background = (platform = SYSTEM): {detached: boolean; windowsHide: boolean} => ({
+  detached: platform !== 'win32',
+  windowsHide: true,
+})
+
+/**
+ * Arguments for `spawn` to run a command line in the user's shell with a file as its last argument, like git does for
+ * editors.
+ */
+export function shellCommand(line: string, file: string, platform = SYSTEM): [string, string[], {shell: boolean}] {
+  return platform === 'win32'
+    ? [`${line} "${file}"`, [], {shell: true}]
+    : ['/bin/sh', ['-c', `${line} "$@"`, line, file], {shell: false}]
+}
+
+/**
+ * The program that unpacks archives. On Windows it is the system's tar, because that of Unix shells cannot read zip
+ * files.
+ */
+export const archiver = (env: Environment = process.env, platform = SYSTEM): string =>
+  platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\tar.exe` : 'tar'

@@ -1,0 +1,88 @@
+import {setMaxListeners} from 'node:events'
+import {CliError} from '../base/errors.ts'
+
+/** How long (ms) an interrupted command may take to drain. */
+const GRACE_MS = 900
+/**
+ * `timeout` and service managers signal the process and its group. A second signal within this time (ms) is ignored.
+ */
+const REPEATED_SIGNAL_MS = 100
+/** SIGBREAK is Ctrl+Break on Windows, which sends SIGHUP when the window is closed and has no SIGTERM. */
+const CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
+
+/** The signals that commands handle. */
+export const SIGNALS = Object.keys(CODES) as (keyof typeof CODES)[]
+
+export const toExitCode = (signal: NodeJS.Signals): number => CODES[signal as keyof typeof CODES]
+
+/** Interrupted by a signal before completion: exit code 128 + the signal's number. */
+export class Interrupted extends CliError {
+  constructor(signal: keyof typeof CODES) {
+    super('interrupted', {exitCode: toExitCode(signal)})
+  }
+}
+
+/** Handles signals for a command. */
+export class Interruption {
+  private readonly controller = new AbortController()
+  private handled = false
+  /** When the first signal arrived. */
+  private at = 0
+  private handOver?: (signal: NodeJS.Signals) => void
+  /** How long (ms) draining may take. */
+  grace = GRACE_MS
+
+  /**
+   * Installs the signal handlers.
+   *
+   * @returns a promise that rejects when the command must end at once: it does not handle signals, did not drain in
+   *   time, or received a second signal
+   */
+  listen(): Promise<never> {
+    // Each concurrent transfer listens to it. Node warns about more than ten listeners.
+    setMaxListeners(0, this.controller.signal)
+    const forced = new Promise<never>((_, reject) => {
+      for (const signal of SIGNALS) {
+        process.on(signal, () => {
+          if (this.handOver) return this.handOver(signal)
+          const interrupted = new Interrupted(signal)
+          const end = () => reject(interrupted)
+          const first = this.at
+          this.at ||= performance.now()
+          if (!this.handled) return end()
+          if (this.controller.signal.aborted) {
+            if (performance.now() - first >= REPEATED_SIGNAL_MS) end()
+            return
+          }
+          this.controller.abort(interrupted)
+          setTimeout(end, this.grace).unref()
+        })
+      }
+    })
+    forced.catch(() => {})
+    return forced
+  }
+
+  /**
+   * Aborted by the first signal. A command that uses this must drain and end by itself, which counts as success; to
+   * report incomplete work, throw `reason`.
+   */
+  get signal(): AbortSignal {
+    this.handled = true
+    return this.controller.signal
+  }
+
+  get isInterrupted(): boolean {
+    return this.at > 0
+  }
+
+  /** Milliseconds left to close the connection: one second in total after a signal. */
+  get closeTimeout(): number {
+    return this.at === 0 ? 1000 : Math.max(100, 1000 - (performance.now() - this.at))
+  }
+
+  /** Passes all signals to a program that the command runs. */
+  passTo(handOver: (signal: NodeJS.Signals) => void): void {
+    this.handOver = handOver
+  }
+}

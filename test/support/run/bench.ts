@@ -1,0 +1,31 @@
+import {expect} from 'vitest'
+import type {BenchmarkResult, Run} from '../../../src/lib/bench/result.ts'
+import {type Nats, type Options, toWords, type Words} from './cli.ts'
+
+export type Benchmark = {result: BenchmarkResult; run: Run; code: number | null; stderr: string}
+
+/** Runs `nats bench … --json`, which prints its result even if it fails. `run` is the first run. */
+export async function bench(nats: Nats, words: Words, options?: Options): Promise<Benchmark> {
+  const {stdout, stderr, code} = await nats(['bench', ...toWords(words), '--json'], options)
+  return {...readBenchmark(stdout, stderr), code}
+}
+
+export function readBenchmark(stdout: string, stderr: string): Omit<Benchmark, 'code'> {
+  if (stdout === '') throw new Error(`no result: ${stderr}`)
+  if (/^\(node:/m.test(stderr)) throw new Error(`a warning of Node: ${stderr}`)
+  const result = JSON.parse(stdout) as BenchmarkResult
+  return {result, run: result.runs[0]!, stderr}
+}
+
+/** The warnings of a result, except those about busy clients, which a busy machine causes. */
+export const doubts = ({warnings}: BenchmarkResult): string[] =>
+  warnings.filter((text) => !text.startsWith('The benchmark client is CPU-bound'))
+
+/** The number of messages of each client. */
+export const counts = ({clients}: Run): number[] => clients.map(({messages}) => messages)
+
+/** Expects a rate within 1 %, or a warning if the machine was too busy. */
+export function expectRate({rate}: Run, wanted: number, {warnings}: BenchmarkResult): void {
+  expect(rate).toBeLessThanOrEqual(1.01 * wanted)
+  if (rate < 0.99 * wanted) expect(warnings.join()).toContain('was not reached')
+}

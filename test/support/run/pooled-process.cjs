@@ -1,0 +1,39 @@
+// Runs one command line after the other, each with its own environment, working directory and stdin. This saves the
+// start of Node, which takes longer than most commands (process-pool.ts).
+const {closeSync, openSync} = require('node:fs')
+const {join} = require('node:path')
+const tty = require('node:tty')
+
+const [, , program, token] = process.argv
+const {main, load} = require(program)
+const {isolate} = load('isolation')
+
+// `nats shell` starts the program again.
+process.argv = [process.execPath, join(program, '..', '..', 'bin', 'nats.js')]
+
+/** Whether no timer, connection or file operation is active. */
+const isQuiet = () => process.getActiveResourcesInfo().every((name) => /^(Pipe|TTY)Wrap$/.test(name))
+
+process.on('message', async (job) => {
+  if (job === 'quiet?') return process.send(isQuiet())
+  const {words, env, cwd, stdin} = job
+  for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name]
+  // The program must not use its own code cache.
+  Object.assign(process.env, env, {NODE_DISABLE_COMPILE_CACHE: '1'})
+  const home = process.cwd()
+  process.chdir(cwd)
+  if (!tty.isatty(0)) {
+    // An opened file gets the lowest free descriptor: 0.
+    closeSync(0)
+    openSync(stdin)
+  }
+
+  const code = await isolate(() => main(words))
+
+  process.chdir(home)
+  // A terminal has only one output.
+  const outputs = process.stdout.isTTY ? [process.stdout] : [process.stdout, process.stderr]
+  for (const output of outputs) output.write(`\0${token}${String(code).padStart(3)}\0`)
+})
+// The parent has ended, and a command may still be running.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))

@@ -1,0 +1,197 @@
+import {
+  type ConnectionOptions,
+  connect,
+  createInbox,
+  headers,
+  type Msg,
+  type NatsConnection,
+  type RequestOptions,
+} from '@nats-io/transport-node'
+import {atEnd} from '../lifetime.ts'
+
+export type ToPublish = {
+  subject: string
+  data?: string | Uint8Array
+  reply?: string
+  headers?: [string, string][]
+}
+export type ToStore = {subject: string; body?: string | Uint8Array; headers?: Record<string, string>}
+
+/**
+ * Connects with nats.js to prepare and check data. Closed at the end of the test, or of the file.
+ *
+ * @param url one or several servers like NATS_URL; the user and password of the first are used
+ */
+export async function connectTo(url: string, options: ConnectionOptions = {}): Promise<Client> {
+  const servers = url.split(',')
+  const {username: user, password: pass} = new URL(servers[0]!)
+  const login = user ? {user, pass} : {}
+  const nc = await connect({servers, maxReconnectAttempts: -1, reconnectTimeWait: 100, ...login, ...options})
+  atEnd(() => nc.close())
+  return new Client(nc)
+}
+
+/** Waits until `start` calls its callback. */
+const within = (ms: number, start: (resolve: () => void) => void): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(`not acknowledged within ${ms}ms`)), ms)
+    start(() => {
+      clearTimeout(timer)
+      resolve()
+    })
+  })
+
+/** Temporary errors of a cluster that has just started or is electing a leader. */
+const NOT_YET = /no suitable peers|peer offline|insufficient resources|temporarily unavailable|no responders|timeout/i
+
+export class Client {
+  readonly nc: NatsConnection
+
+  constructor(nc: NatsConnection) {
+    this.nc = nc
+  }
+
+  /** Publishes a message and waits until the server has received it. */
+  readonly publish = async (...messages: ToPublish[]): Promise<void> => {
+    for (const {subject, data, reply, headers: list = []} of messages) {
+      const block = list.length > 0 ? headers() : undefined
+      for (const [name, value] of list) block!.append(name, value)
+      this.nc.publish(subject, data, {reply, headers: block})
+    }
+    await this.nc.flush()
+  }
+
+  /** Collects all messages on a subject from now on. */
+  readonly listen = async (subject: string): Promise<Inbox> => {
+    const inbox = new Inbox()
+    const subscription = this.nc.subscribe(subject, {
+      callback: (error, msg) => {
+        if (error) throw error
+        inbox.take(msg)
+      },
+    })
+    // Messages of other tests on the subject would keep this process busy.
+    atEnd(() => this.nc.isClosed() || subscription.unsubscribe())
+    await this.nc.flush()
+    return inbox
+  }
+
+  /**
+   * Sends a request to the JetStream API and throws its errors. Without a leader there is no response: repeat the
+   * request.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
+  readonly api = async (subject: string, payload?: object): Promise<any> => {
+    const body = payload ? JSON.stringify(payload) : ''
+    const send = (timeout: number) => this.nc.request(`$JS.API.${subject}`, body, {timeout})
+    // A cluster that has just started can lose the response about a new stream or consumer.
+    const reply = await (subject.includes('.CREATE.') ? send(3000).catch(() => send(10_000)) : send(10_000))
+    const answer = reply.json<{error?: {description: string}}>()
+    if (answer.error) throw new Error(`${subject}: ${answer.error.description}`)
+    return answer
+  }
+
+  /**
+   * Creates a stream. It tries again if servers have just started: replicas may not be possible yet, or the answer is
+   * lost.
+   */
+  readonly createStream = async (name: string, config: object = {}): Promise<void> => {
+    const whole = {name, subjects: [`${name.toLowerCase()}.>`], ...config}
+    await until(async () => {
+      try {
+        await this.api(`STREAM.CREATE.${name}`, whole)
+        return true
+      } catch (error) {
+        if (!NOT_YET.test((error as Error).message)) throw error
+        return false
+      }
+    })
+  }
+
+  /** Stores messages in order, `window` at a time. A request for each would take ten times as long. */
+  readonly store = async (messages: Iterable<ToStore>, window = 500): Promise<void> => {
+    const inbox = createInbox()
+    let acknowledged = () => {}
+    let notStored = new Map<string, () => Promise<void>>()
+    const subscription = this.nc.subscribe(`${inbox}.*`, {
+      callback: (_, {subject, data, headers: status}) => {
+        // With a new stream, other servers of a cluster may respond with 503 (no responders) at first.
+        const wasStored = data.length > 0 || status?.code !== 503
+        if (wasStored) notStored.delete(subject)
+        unanswered--
+        if (unanswered === 0) acknowledged()
+      },
+    })
+    let unanswered = 0
+    const finish = async () => {
+      if (unanswered > 0) await within(10_000, (resolve) => (acknowledged = resolve))
+      for (const repeat of notStored.values()) await repeat()
+      notStored = new Map()
+    }
+    let count = 0
+    for (const {subject, body = '', headers: list = {}} of messages) {
+      const block = Object.keys(list).length > 0 ? headers() : undefined
+      for (const [name, value] of Object.entries(list)) block!.append(name, value)
+      const reply = `${inbox}.${count++}`
+      notStored.set(reply, () => this.request(subject, body, {timeout: 10_000, ...(block && {headers: block})}))
+      unanswered++
+      this.nc.publish(subject, body, {reply, headers: block})
+      if (notStored.size === window) await finish()
+    }
+    await finish()
+    subscription.unsubscribe()
+  }
+
+  /** Stores the messages `0`, `1`, … on `subject`. */
+  readonly storeNumbers = (subject: string, count: number, from = 0): Promise<void> => {
+    return this.store(Array.from({length: count}, (_, i) => ({subject, body: String(from + i)})))
+  }
+
+  /** Stores a message. It retries, because other servers of a cluster may have no responders for a new stream yet. */
+  private async request(subject: string, body: string | Uint8Array, options: RequestOptions): Promise<void> {
+    for (let left = 100; ; left--) {
+      try {
+        await this.nc.request(subject, body, options)
+        return
+      } catch (error) {
+        if (left === 0 || !(error as Error).message.startsWith('no responders')) throw error
+        await new Promise((resolve) => setTimeout(resolve, 50))
+      }
+    }
+  }
+}
+
+/** Messages received on a subject. */
+export class Inbox {
+  readonly messages: Msg[] = []
+  private check = () => {}
+
+  take(message: Msg): void {
+    this.messages.push(message)
+    this.check()
+  }
+
+  /** The bodies as text. */
+  readonly bodies = () => this.messages.map((message) => message.string())
+
+  /** Resolves when this many messages have arrived. */
+  readonly until = (count: number): Promise<Msg[]> =>
+    new Promise((resolve) => {
+      this.check = () => this.messages.length >= count && resolve(this.messages)
+      this.check()
+    })
+}
+
+/** The lines `0`, `1`, … as stored by `storeNumbers`. */
+export const numbers = (count: number, from = 0) => Array.from({length: count}, (_, i) => `${from + i}\n`).join('')
+
+/** Waits until `check` returns true. Slow checks, such as commands, run less often. */
+export async function until(check: () => boolean | Promise<boolean>, limit = 100_000): Promise<void> {
+  for (const end = Date.now() + limit; ; ) {
+    const asked = performance.now()
+    if (await check()) return
+    if (Date.now() > end) throw new Error(`it did not happen within ${limit}ms`)
+    const pause = Math.min(500, Math.max(20, 3 * (performance.now() - asked)))
+    await new Promise((resolve) => setTimeout(resolve, pause))
+  }
+}

@@ -1,0 +1,203 @@
+import {execFileSync} from 'node:child_process'
+import {existsSync, readdirSync, readFileSync} from 'node:fs'
+import {writeFile} from 'node:fs/promises'
+import {createServer} from 'node:net'
+import {join} from 'node:path'
+import * as cluster from '../../../src/lib/local-server/cluster.ts'
+import * as start from '../../../src/lib/local-server/start.ts'
+import {atEnd, temporaryFolder} from '../lifetime.ts'
+import {type Nats, nats} from '../run/cli.ts'
+import {connectTo, until} from './client.ts'
+import {installedServer, type ServerVersion} from './versions.ts'
+
+/** Ports below the ephemeral range, a thousand for each worker. */
+const PORTS = {first: 10_000 + 1000 * (Number(process.env.VITEST_POOL_ID) % 20), count: 1000}
+let tried = Math.floor(Math.random() * PORTS.count)
+
+/** Free ports that no other worker or client uses. */
+export async function freePorts(count: number): Promise<number[]> {
+  const free: number[] = []
+  while (free.length < count) {
+    const port = PORTS.first + (tried++ % PORTS.count)
+    if (await isFree(port)) free.push(port)
+  }
+  return free
+}
+
+const isFree = (port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    const listener = createServer().once('error', () => resolve(false))
+    listener.listen(port, '127.0.0.1', () => listener.close(() => resolve(true)))
+  })
+
+export type TestServerOptions = {
+  /** The content of the configuration file. */
+  config?: string
+  args?: string[]
+  jetstream?: boolean
+  /** Enables HTTP monitoring on a free port. */
+  http?: boolean
+  version?: ServerVersion
+  /** Default: a free port. */
+  port?: number
+  name?: string
+}
+
+/** A real nats-server, stopped at the end of the test or, if started outside one, of the file. */
+export type TestServer = {
+  readonly url: string
+  readonly port: number
+  readonly httpUrl?: string
+  readonly websocketUrl?: string
+  readonly name: string
+  readonly pid: number
+  /** The program with NATS_URL set to this server. */
+  readonly nats: Nats
+  /** The log since the last start. */
+  log(): string
+  stop(): Promise<void>
+  /** Kills the process, so that it cannot notify its clients. */
+  kill(): Promise<void>
+  /**
+   * Stops the process with SIGSTOP: connections stay open, but nothing responds. Resolves once all threads are stopped.
+   */
+  freeze(): Promise<void>
+  /** Continues a frozen process. */
+  thaw(): void
+  /** Restarts the server with the same ports and data. */
+  restart(): Promise<void>
+}
+
+let count = 0
+
+/** Starts a server on a free port of the loopback address. */
+export async function startServer(options: TestServerOptions = {}): Promise<TestServer> {
+  const startOptions = await toStartOptions(options)
+  return controls(await start.startServer(startOptions), startOptions)
+}
+
+/** The servers of a cluster, and the program with all of them in NATS_URL. */
+export type TestCluster = TestServer[] & {url: string; nats: Nats}
+
+/** Starts a JetStream cluster in which replicated streams can be created. */
+export async function startCluster(size: number, options: TestServerOptions = {}): Promise<TestCluster> {
+  const started = await cluster.startCluster(size, {
+    ...(await toStartOptions({...options, jetstream: true})),
+    findPorts: freePorts,
+  })
+  const servers = started.map((server) => controls(server, server.options))
+  const url = servers.map((server) => server.url).join(',')
+  if (options.config === undefined) {
+    // Wait until the meta leader has received the available storage of all servers.
+    const {createStream, api, nc} = await connectTo(url)
+    await createStream('READY', {num_replicas: size, storage: 'memory'})
+    await api('STREAM.DELETE.READY')
+    await nc.close()
+  }
+  return Object.assign(servers, {url, nats: nats.on(() => url)})
+}
+
+/** An account of a shared server. Accounts do not see each other's data. */
+export type Account = {name: string; url: string; nats: Nats}
+
+/** Configuration of accounts for `createAccountPicker`; twice as many, because a repeated test takes another one. */
+export function accountsConfig(count: number): string {
+  const names = Array.from({length: 2 * count}, (_, i) => `A${i + 1}`)
+  return `accounts { ${names.map((name) => `${name} { jetstream: enabled, users: [{user: ${name}, password: p}] }`).join('\n')} }`
+}
+
+/** Returns a function that returns an unused account at each call. */
+export function createAccountPicker(server: {url: string}): () => Account {
+  let count = 0
+  return () => {
+    const name = `A${++count}`
+    const url = server.url.replaceAll('://', `://${name}:p@`)
+    return {name, url, nats: nats.on(() => url)}
+  }
+}
+
+/** Starts a hub and a connected leaf node. With `jetstream`, their domains are `hub` and `leaf`. */
+export async function startLeafNode(options: TestServerOptions = {}): Promise<{hub: TestServer; leaf: TestServer}> {
+  const [port] = await freePorts(1)
+  const domain = (name: string) => (options.jetstream ? `jetstream { domain: ${name} }` : '')
+  const startNode = (name: string, config: string) =>
+    startServer({...options, name, config: `${config}\n${domain(name)}`})
+  const hub = await startNode('hub', `leafnodes { port: ${port} }`)
+  const leaf = await startNode('leaf', `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`)
+  const deadline = Date.now() + 10_000
+  while (!/Leafnode connection created/.test(hub.log())) {
+    if (Date.now() > deadline) throw new Error(`the leaf node did not connect:\n${leaf.log()}`)
+    await new Promise((resolve) => setTimeout(resolve, 10))
+  }
+  return {hub, leaf}
+}
+
+async function toStartOptions(options: TestServerOptions): Promise<start.ServerOptions & {name: string}> {
+  const {version = 'newest', jetstream = false, http = false} = options
+  const binary = await installedServer(version)
+  if (!binary) throw new Error(`no nats-server ${version} is installed: vitest's global set-up does that`)
+  // The name includes the process ID: clusters with equal names could join if one reuses a port of the other.
+  const name = options.name ?? `t${process.pid}-${++count}`
+  const folder = temporaryFolder(`${name}-`)
+  const config = options.config === undefined ? undefined : join(folder, 'server.conf')
+  if (config) await writeFile(config, options.config!)
+  return {
+    binary,
+    name,
+    config,
+    // Not an ephemeral port: a client could get it while the server is stopped.
+    port: options.port ?? (await freePorts(1))[0],
+    httpPort: http ? (await freePorts(1))[0] : undefined,
+    jetstream,
+    // Must survive restarts, unlike the server's default folder.
+    storeDir: jetstream ? join(folder, 'store') : undefined,
+    args: [...(config ? ['--addr', '127.0.0.1'] : []), ...(options.args ?? [])],
+  }
+}
+
+function controls(first: start.LocalServer, options: start.ServerOptions): TestServer {
+  let server = first
+  const end = (signal?: 'SIGKILL') => server.stop(signal)
+  atEnd(() => end('SIGKILL'))
+  return {
+    name: options.name!,
+    nats: nats.on(() => server.url),
+    get url() {
+      return server.url
+    },
+    get port() {
+      return server.port
+    },
+    get httpUrl() {
+      return server.httpUrl
+    },
+    get websocketUrl() {
+      return server.websocketUrl
+    },
+    get pid() {
+      return server.pid
+    },
+    log: () => server.log(),
+    stop: () => end(),
+    kill: () => end('SIGKILL'),
+    async freeze() {
+      process.kill(server.pid, 'SIGSTOP')
+      // On a busy machine, threads continue until one of them handles the signal.
+      await until(() => isStopped(server.pid))
+    },
+    thaw: () => void process.kill(server.pid, 'SIGCONT'),
+    async restart() {
+      await end()
+      const httpPort = server.httpUrl ? Number(new URL(server.httpUrl).port) : options.httpPort
+      server = await start.startServer({...options, port: server.port, httpPort})
+    },
+  }
+}
+
+function isStopped(pid: number): boolean {
+  const threads = `/proc/${pid}/task`
+  const states = existsSync(threads)
+    ? readdirSync(threads).map((thread) => /\) (\w)/.exec(readFileSync(`${threads}/${thread}/stat`, 'utf8'))?.[1])
+    : [execFileSync('ps', ['-o', 'state=', '-p', `${pid}`], {encoding: 'utf8'}).trim()[0]]
+  return states.every((state) => state === 'T')
+}

@@ -1,0 +1,97 @@
+import {createInbox} from '@nats-io/nats-core'
+import {type Nats, nats} from '../run/cli.ts'
+import {connectTo, until} from './client.ts'
+import {freePorts, startServer, type TestServer, type TestServerOptions} from './server.ts'
+
+/**
+ * Servers with a system account, SYS, and an account with JetStream, APP. `nats` runs the program as a user of the
+ * system account, `app` as one of APP, with all servers in NATS_URL.
+ */
+export type System = {servers: TestServer[]; url: string; appUrl: string; nats: Nats; app: Nats}
+
+/** Command lines that need a user of the system account. */
+export const SYSTEM = /^nats (audit |server (?!exec|install|run|check (?!meta|server))|top |traffic )/
+
+/** The users `sys` and `app`, with the password `p`. */
+export const ACCOUNTS = `
+  system_account: SYS
+  accounts {
+    SYS { users: [{user: sys, password: p}] }
+    APP { jetstream: enabled, users: [{user: app, password: p}] }
+  }`
+
+export type SystemOptions = {
+  /** Number of servers in each cluster: `{C1: 3, C2: 1}`. Gateways join several clusters. */
+  clusters?: {[name: string]: number}
+  /** Prefix of the names of servers (default `N`). */
+  prefix?: string
+  /** Version of servers: `{N3: '2.10'}`. JetStream may find no leader in a cluster with several versions. */
+  versions?: {[server: string]: TestServerOptions['version']}
+  /** Added to the configuration of each server. */
+  config?: (name: string) => string
+}
+
+/**
+ * Starts clusters of servers N1, N2, …, numbered through all clusters, each with the tag `az:NAME`. The first cluster
+ * has JetStream.
+ */
+export async function startSystem(options: SystemOptions = {}): Promise<System> {
+  const {clusters = {C1: 3}, prefix = 'N', versions = {}, config = () => ''} = options
+  const members = Object.entries(clusters).flatMap(([cluster, size]) => Array<string>(size).fill(cluster))
+  const ports = await freePorts(2 * members.length)
+  const routes = (cluster: string) => ports.slice(0, members.length).filter((_, i) => members[i] === cluster)
+  const gateways = (cluster: string) => ports.slice(members.length).filter((_, i) => members[i] === cluster)
+  const urls = (all: number[]) => all.map((port) => `"nats://127.0.0.1:${port}"`).join(', ')
+  const names = Object.keys(clusters)
+  const remotes = names.map((cluster) => `{name: ${cluster}, urls: [${urls(gateways(cluster))}]}`).join(', ')
+  const servers = await Promise.all(
+    members.map((cluster, i) => {
+      const name = `${prefix}${i + 1}`
+      const gateway = `gateway { name: ${cluster}, listen: "127.0.0.1:${ports[members.length + i]}", gateways: [${remotes}] }`
+      return startServer({
+        name,
+        jetstream: cluster === names[0],
+        version: versions[name],
+        config: `
+          server_tags: ["az:${name}"]
+          cluster { name: ${cluster}, listen: "127.0.0.1:${ports[i]}", routes: [${urls(routes(cluster))}] }
+          ${names.length > 1 ? gateway : ''}
+          ${ACCOUNTS}
+          ${config(name)}`,
+      })
+    }),
+  )
+  const as = (user: string) => servers.map(({url}) => url.replace('://', `://${user}:p@`)).join(',')
+  const [url, appUrl] = [as('sys'), as('app')]
+  await formed(servers, url, appUrl)
+  return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
+}
+
+/** Waits until all servers are connected to each other, and JetStream has a leader. */
+async function formed(servers: TestServer[], url: string, appUrl: string): Promise<void> {
+  const sizes = new Map<string, number>()
+  await askUntil(url, '$SYS.REQ.SERVER.PING', ({server, statsz}) => {
+    sizes.set(server.id, statsz.active_servers)
+    return sizes.size === servers.length && [...sizes.values()].every((size) => size === servers.length)
+  })
+  await askUntil(appUrl, '$JS.API.INFO', ({error}) => error === undefined)
+}
+
+/** Repeats a request until a response is accepted. On a busy machine, it may respond to an earlier request. */
+// biome-ignore lint/suspicious/noExplicitAny: responses have many shapes
+async function askUntil(url: string, subject: string, accept: (response: any) => boolean): Promise<void> {
+  const {nc} = await connectTo(url)
+  const reply = createInbox()
+  let isDone = false
+  nc.subscribe(reply, {
+    callback: (_, message) => {
+      if (message.data.length > 0) isDone ||= accept(message.json())
+    },
+  })
+  await until(async () => {
+    nc.publish(subject, '', {reply})
+    await nc.flush()
+    return isDone
+  })
+  await nc.close()
+}

@@ -1,0 +1,25 @@
+import {type Browser, chromium} from 'playwright-core'
+import {atEnd} from '../lifetime.ts'
+import {findProgram} from './packages.ts'
+
+/** Why no browser is available. */
+export const NO_CHROMIUM = 'no Chromium on this machine (CHROMIUM, PATH), and no root with apt to install it'
+
+/** Finds a browser: $CHROMIUM, one on the PATH, or Debian's package. The headless shell starts twice as fast. */
+export const findChromium = async (): Promise<string | undefined> =>
+  process.env.CHROMIUM ||
+  findProgram(
+    ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'],
+    ['chromium-headless-shell', 'fonts-dejavu-core'],
+  )
+
+/** Starts a headless browser, closed at the end of the test. */
+export async function startBrowser(program: string): Promise<Browser> {
+  // Chromium's sandbox does not work for root.
+  const browser = await chromium.launch({
+    executablePath: program,
+    args: process.getuid?.() === 0 ? ['--no-sandbox'] : [],
+  })
+  atEnd(() => browser.close())
+  return browser
+}
