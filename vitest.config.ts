@@ -6,8 +6,8 @@ import {BaseSequencer, type TestSpecification} from 'vitest/node'
 const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
 
 /**
- * On Windows: the unit tests but for those that need a Unix (a shell, links, modes, signals), and the main path with
- * real servers.
+ * On Windows: the unit tests but for those that need a Unix (a shell, links, modes, signals), and
+ * the main path with real servers.
  */
 const WINDOWS = {
   include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems}.test.ts'],
@@ -27,11 +27,14 @@ const OF_NODE = ['test/{startup,loader}.test.ts']
 const {include, exclude} =
   process.platform === 'win32'
     ? WINDOWS
-    : {include: ['test/**/*.test.ts', 'test/sessions/*.md'], exclude: process.env.NATS_PROGRAM ? OF_NODE : []}
+    : {
+        include: ['test/**/*.test.ts', 'test/sessions/*.md'],
+        exclude: process.env.NATS_PROGRAM ? OF_NODE : [],
+      }
 
 /**
- * Begins with the examples, which take longest. Without results of an earlier run, vitest would begin with the largest
- * files.
+ * Begins with the examples, which take longest. Without results of an earlier run, vitest would
+ * begin with the largest files.
  */
 class ExamplesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -58,14 +61,16 @@ export default defineConfig({
     exclude: [...configDefaults.exclude, ...exclude],
     globalSetup: 'test/support/global-setup.ts',
     setupFiles: 'test/support/setup.ts',
-    // A limit only ends what would never end: a busy machine takes ten times as long as a quiet one.
+    // A limit only ends what would never end: a busy machine takes ten times as long as a quiet
+    // one.
     testTimeout: 300_000,
     hookTimeout: 300_000,
     expect: {poll: {timeout: 60_000, interval: 20}},
-    // Much of the time a test waits for a server or a command, for which two cores are not enough workers.
+    // Much of the time a test waits for a server or a command, for which two cores are not enough
+    // workers.
     maxWorkers: Math.min(16, 3 * availableParallelism()),
-    // The files share nothing but the modules of test/support, which would be loaded again for each: a tenth of all
-    // time.
+    // The files share nothing but the modules of test/support, which would be loaded again for
+    // each: a tenth of all time.
     isolate: false,
     sequence: {sequencer: ExamplesFirst},
     execArgv: ['--single-threaded-gc'],

@@ -5,12 +5,19 @@ import config from './vitest.config.ts'
 
 const SUPPORT = join('test', 'support')
 
-/** Whether a file, or a module of test/support that it uses, imports the one that starts servers. */
+/**
+ * Whether a file, or a module of test/support that it uses, imports the one that starts servers.
+ */
 function needsServer(file: string): boolean {
   const text = readFileSync(file, 'utf8')
-  const imported = [...text.matchAll(/from '(\.[^']+)'/g)].map(([, path]) => join(dirname(file), path!))
+  const imported = [...text.matchAll(/from '(\.[^']+)'/g)].map(([, path]) =>
+    join(dirname(file), path!),
+  )
+
   return imported.some(
-    (path) => path === join(SUPPORT, 'servers', 'server.ts') || (path.startsWith(SUPPORT) && needsServer(path)),
+    (path) =>
+      path === join(SUPPORT, 'servers', 'server.ts') ||
+      (path.startsWith(SUPPORT) && needsServer(path)),
   )
 }
 

@@ -1,4 +1,5 @@
-// The cases of `npm run bench:bench`: each kind of `nats bench`, and the bare loop for the same work.
+// The cases of `npm run bench:bench`: each kind of `nats bench`, and the bare loop for the same
+// work.
 import {api, bare, makeStream, measured, nats, subscribed} from './bench-lab.mjs'
 
 const STREAM = 'benchstream'
@@ -17,10 +18,15 @@ const alone = (name, command, loop, facts) => ({
 })
 
 const publish = (size, messages, facts) =>
-  alone(`pub, ${size} B`, ['pub', 'bench.pub', ...of(messages, size)], ['pub', 'bench.pub', messages, size], {
-    ratio: 0.9,
-    ...facts,
-  })
+  alone(
+    `pub, ${size} B`,
+    ['pub', 'bench.pub', ...of(messages, size)],
+    ['pub', 'bench.pub', messages, size],
+    {
+      ratio: 0.9,
+      ...facts,
+    },
+  )
 
 /** Receives from a bare publisher. */
 function receive(messages) {
@@ -33,14 +39,18 @@ function receive(messages) {
   }
   return {
     name: `sub, ${SIZE} B`,
-    nats: () => flooded('bench.sub', nats('sub', 'bench.sub', ...of(messages), '--idle-timeout', '3s')),
+    nats: () =>
+      flooded('bench.sub', nats('sub', 'bench.sub', ...of(messages), '--idle-timeout', '3s')),
     bare: () => flooded('bench.sub.bare', bare('sub', 'bench.sub.bare', messages)),
     ratio: 0.9,
     reference: 2_300_000,
   }
 }
 
-/** @param own whether `nats bench service serve` answers its requests; otherwise a bare loop answers both */
+/**
+ * @param own whether `nats bench service serve` answers its requests; otherwise a bare loop answers
+ *   both
+ */
 function request(messages, own) {
   const answered = async (subject, responder, make) => {
     await subscribed(subject)
@@ -49,12 +59,15 @@ function request(messages, own) {
     await responder.ended
     return result
   }
+
   const serve = (subject) => bare('respond', subject, SIZE)
   return {
     name: own ? 'service request, and serve' : 'service request',
     nats: () =>
-      answered('bench.svc', own ? nats('service', 'serve', 'bench.svc', '--size', SIZE) : serve('bench.svc'), () =>
-        nats('service', 'request', 'bench.svc', ...of(messages, SIZE)),
+      answered(
+        'bench.svc',
+        own ? nats('service', 'serve', 'bench.svc', '--size', SIZE) : serve('bench.svc'),
+        () => nats('service', 'request', 'bench.svc', ...of(messages, SIZE)),
       ),
     bare: () =>
       answered('bench.svc.bare', serve('bench.svc.bare'), () =>
@@ -66,10 +79,15 @@ function request(messages, own) {
 }
 
 const toStream = (way, storage, messages, loop, facts) =>
-  alone(`js pub ${way}, ${storage}`, ['js', 'pub', way, SUBJECT, ...of(messages, SIZE)], loop(messages), {
-    before: () => makeStream(STREAM, SUBJECT, storage),
-    ...facts,
-  })
+  alone(
+    `js pub ${way}, ${storage}`,
+    ['js', 'pub', way, SUBJECT, ...of(messages, SIZE)],
+    loop(messages),
+    {
+      before: () => makeStream(STREAM, SUBJECT, storage),
+      ...facts,
+    },
+  )
 
 /** Reads a stream that `fill` has created. */
 const fromStream = (way, storage, messages, loop, facts) =>
@@ -108,9 +126,16 @@ export const cases = [
       rate: 400_000,
       reference: 380_000,
     }),
-    toStream('atomic', storage, 1_000_000, (count) => ['js-atomic', SUBJECT, count, SIZE], {reference: 430_000}),
-    toStream('fast', storage, 2_000_000, (count) => ['js-fast', SUBJECT, count, SIZE], {reference: 710_000}),
-    fromStream('ordered', storage, STORED, (count) => ['ordered', STREAM, count], {rate: 600_000, reference: 640_000}),
+    toStream('atomic', storage, 1_000_000, (count) => ['js-atomic', SUBJECT, count, SIZE], {
+      reference: 430_000,
+    }),
+    toStream('fast', storage, 2_000_000, (count) => ['js-fast', SUBJECT, count, SIZE], {
+      reference: 710_000,
+    }),
+    fromStream('ordered', storage, STORED, (count) => ['ordered', STREAM, count], {
+      rate: 600_000,
+      reference: 640_000,
+    }),
     fromStream('consume', storage, 1_000_000, (count) => ['pull', 'consume', STREAM, count], {
       rate: 330_000,
       reference: 340_000,

@@ -1,8 +1,19 @@
-// Whether `nats bench` keeps its speed and memory in long runs and with many subjects, next to the bare loop: the server can also
-// become slower.
+// Whether `nats bench` keeps its speed and memory in long runs and with many subjects, next to the
+// bare loop: the server can also become slower.
 //
 //   npm run bench:bench        MESSAGES=10000000 ROUNDS=3 node benchmarks/bench-steady.mjs memory|rate
-import {bare, close, human, machine, measured, median, megabytes, nats, ROUNDS, subscribed} from './bench-lab.mjs'
+import {
+  bare,
+  close,
+  human,
+  machine,
+  measured,
+  median,
+  megabytes,
+  nats,
+  ROUNDS,
+  subscribed,
+} from './bench-lab.mjs'
 
 const LONG = Number(process.env.MESSAGES ?? 50_000_000)
 const SHORT = 8_000_000
@@ -24,9 +35,18 @@ async function sub(messages, subjects, of = nats) {
   const wanted = subjects > 1 ? `${SUBJECT}.*` : SUBJECT
   const child =
     of === nats
-      ? nats('sub', SUBJECT, '--msgs', messages, '--idle-timeout', '5s', ...(subjects > 1 ? ['--multisubject'] : []))
+      ? nats(
+          'sub',
+          SUBJECT,
+          '--msgs',
+          messages,
+          '--idle-timeout',
+          '5s',
+          ...(subjects > 1 ? ['--multisubject'] : []),
+        )
       : bare('sub', wanted, messages)
   await subscribed(wanted)
+
   const flood = bare('pub', ...sizes(messages, subjects))
   const result = await measured(child, [flood])
   await flood.ended
@@ -37,7 +57,9 @@ const bareSub = (messages, subjects) => sub(messages, subjects, bare)
 const parts = {memory, rate}
 const wanted = process.argv.slice(2)
 console.log(machine)
-for (const [name, part] of Object.entries(parts)) if (wanted.length === 0 || wanted.includes(name)) await part()
+for (const [name, part] of Object.entries(parts)) {
+  if (wanted.length === 0 || wanted.includes(name)) await part()
+}
 await close()
 
 async function memory() {
@@ -47,8 +69,11 @@ async function memory() {
     const sizes = samples.client.map(({resident}) => resident)
     const begun = Math.max(...sizes.slice(0, Math.ceil(sizes.length * BEGINNING)))
     const later = Math.max(...sizes.slice(Math.ceil(sizes.length * BEGINNING)))
-    const tenths = Array.from({length: 10}, (_, i) => megabytes(sizes[Math.floor(((i + 0.5) * sizes.length) / 10)]))
-    const verdict = later <= begun * GROWTH ? 'flat' : `GROWS: ${megabytes(begun)}, later ${megabytes(later)}`
+    const tenths = Array.from({length: 10}, (_, i) =>
+      megabytes(sizes[Math.floor(((i + 0.5) * sizes.length) / 10)]),
+    )
+    const verdict =
+      later <= begun * GROWTH ? 'flat' : `GROWS: ${megabytes(begun)}, later ${megabytes(later)}`
     console.log(
       `  ${name}  ${human(rate)}/s, lost ${human(lost)}, by tenths of the run: ${tenths.join(', ')}: ${verdict}`,
     )
@@ -63,13 +88,17 @@ async function rate() {
     {name: '100,000 subjects', messages: SHORT, subjects: 100_000},
     {name: `1 subject, ${human(4 * SHORT)} messages`, messages: 4 * SHORT, subjects: 1},
   ]
+
   for (const [name, works] of Object.entries({pub: [pub, barePub], sub: [sub, bareSub]})) {
     const results = shapes.map(() => [[], []])
     for (let round = 0; round < ROUNDS; round++) {
       for (const [i, {messages, subjects}] of shapes.entries()) {
-        for (const [j, work] of works.entries()) results[i][j].push((await work(messages, subjects)).rate)
+        for (const [j, work] of works.entries()) {
+          results[i][j].push((await work(messages, subjects)).rate)
+        }
       }
     }
+
     for (const [i, shape] of shapes.entries()) {
       const [own, base] = results[i].map(median)
       console.log(

@@ -1,4 +1,5 @@
-// How quickly `nats browse` reacts with many streams, next to a listing of all of them, and how much of a core it uses while nobody types.
+// How quickly `nats browse` reacts with many streams, next to a listing of all of them, and how
+// much of a core it uses while nobody types.
 //
 //   npm run bench:browse        STREAMS=5000 SECONDS=20 npm run bench:browse
 import {spawn} from 'node:child_process'
@@ -13,7 +14,9 @@ const TICK_MS = 10
 
 const {url, api, close} = await startServer()
 const numbers = Array.from({length: STREAMS}, (_, i) => String(i).padStart(5, '0'))
-for (const i of numbers) await api(`STREAM.CREATE.S${i}`, {name: `S${i}`, subjects: [`s.${i}`], storage: 'memory'})
+for (const i of numbers) {
+  await api(`STREAM.CREATE.S${i}`, {name: `S${i}`, subjects: [`s.${i}`], storage: 'memory'})
+}
 const last = `S${numbers.at(-1)}`
 
 const program = `stty cols 200 rows 60; echo "PID $$"; exec '${process.execPath}' '${BIN}' browse --server ${url}`
@@ -21,21 +24,26 @@ const figures = {'first picture': [], 'last streams': [], 'sorted by problem': [
 let idle = {}
 for (let round = 1; round <= ROUNDS; round++) {
   const started = performance.now()
-  const child = spawn('script', ['-qefc', program, '/dev/null'], {env: {...env, TERM: 'xterm-256color'}})
+  const child = spawn('script', ['-qefc', program, '/dev/null'], {
+    env: {...env, TERM: 'xterm-256color'},
+  })
   let output = ''
   child.stdout.on('data', (data) => {
     output += data
   })
+
   /** Milliseconds from a time until the output matches. */
   const until = async (pattern, from) => {
     while (!pattern.test(output)) await once(child.stdout, 'data')
     return performance.now() - from
   }
+
   const press = (key, pattern) => {
     output = ''
     child.stdin.write(key)
     return until(pattern, performance.now())
   }
+
   figures['first picture'].push(await until(/❯ S00000/, started))
   const pid = /PID (\d+)/.exec(output)[1]
   figures['last streams'].push(await press('\u001b[F', new RegExp(`❯ ${last}`)))
@@ -53,6 +61,7 @@ async function measureIdle(pid) {
       .split(' ')
     return Number(fields[11]) + Number(fields[12])
   }
+
   const before = ticks()
   await new Promise((resolve) => setTimeout(resolve, 1000 * SECONDS))
   const share = ((ticks() - before) * TICK_MS) / (1000 * SECONDS)
@@ -62,7 +71,12 @@ async function measureIdle(pid) {
 
 const all = median(figures['stream ls'])
 console.log(`${STREAMS} streams, 200x60, medians of ${ROUNDS} runs`)
-for (const [what, times] of Object.entries(figures))
-  console.log(`${what.padEnd(20)} ${Math.round(median(times))} ms  ${(median(times) / all).toFixed(2)}x`)
-console.log(`while nobody types   ${(100 * idle.share).toFixed(1)}% of a core, ${Math.round(idle.memory)} MB`)
+for (const [what, times] of Object.entries(figures)) {
+  console.log(
+    `${what.padEnd(20)} ${Math.round(median(times))} ms  ${(median(times) / all).toFixed(2)}x`,
+  )
+}
+console.log(
+  `while nobody types   ${(100 * idle.share).toFixed(1)}% of a core, ${Math.round(idle.memory)} MB`,
+)
 await close()

@@ -1,4 +1,5 @@
-// Plain loops with nats.js for messaging.mjs, and a publisher on a bare socket, which needs little CPU time.
+// Plain loops with nats.js for messaging.mjs, and a publisher on a bare socket, which needs little
+// CPU time.
 //
 //   node benchmarks/client.mjs flood|raw|json|pub|request|reply URL SUBJECT COUNT [FILE]
 import {once} from 'node:events'
@@ -26,10 +27,12 @@ async function flood() {
     if (chunk.includes('PONG')) socket.end()
   })
   socket.write('CONNECT {"verbose":false}\r\n')
+
   for (let left = count; left > 0; left -= perBlock) {
     const bytes = left < perBlock ? block.subarray(0, left * frame.length) : block
     if (!socket.write(bytes)) await once(socket, 'drain')
   }
+
   socket.write('PING\r\n')
 }
 
@@ -42,10 +45,12 @@ async function loop() {
       if (i % 10_000 === 9_999) await nc.flush()
     }
   }
+
   if (mode === 'request') for (let i = 0; i < count; i++) await nc.request(subject, BODY)
   if (mode === 'reply') {
     for await (const request of nc.subscribe(subject, {max: count})) request.respond(request.data)
   }
+
   await nc.drain()
 }
 
@@ -68,10 +73,12 @@ async function receive(nc, write) {
     if (received > 0 && received === before) subscription.unsubscribe()
     before = received
   }, SILENCE_MS)
+
   for await (const message of subscription) {
     received++
     write(output, message)
   }
+
   clearInterval(timer)
   output.end()
   await once(output, 'finish')

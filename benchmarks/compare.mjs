@@ -1,4 +1,5 @@
-// Compares this program with another `nats`, such as the Go client or an earlier build, in interleaved runs against one server.
+// Compares this program with another `nats`, such as the Go client or an earlier build, in
+// interleaved runs against one server.
 //
 //   npm run bench:compare -- /path/to/other/nats       ROUNDS=7 npm run bench:compare -- ../before/bin/nats.js
 //
@@ -11,7 +12,9 @@ import {performance} from 'node:perf_hooks'
 import {BIN, env, executable, folder, human, machine, median, ROUNDS, startServer} from './lab.mjs'
 
 const [path] = process.argv.slice(2)
-if (!path) throw new Error('name the program to compare with: npm run bench:compare -- /path/to/other/nats')
+if (!path) {
+  throw new Error('name the program to compare with: npm run bench:compare -- /path/to/other/nats')
+}
 const other = resolve(path)
 /** By the title of its column. The other programs are compared with the first. */
 const programs = new Map([
@@ -66,7 +69,8 @@ const run = ([program, ...first], args, options) =>
 async function rateOf(program, {args, msgs, peer, endless}) {
   const count = ['--msgs', String(msgs), '--no-progress']
   const [name, ...first] = program
-  const helper = peer && spawn(name, [...first, 'bench', ...peer, ...count], {env, cwd: folder, stdio: 'ignore'})
+  const helper =
+    peer && spawn(name, [...first, 'bench', ...peer, ...count], {env, cwd: folder, stdio: 'ignore'})
   const {stdout, stderr} = run(program, ['bench', ...args, ...count], {encoding: 'utf8'})
   if (endless) helper.kill('SIGINT')
   if (helper && helper.exitCode === null) await once(helper, 'exit')
@@ -83,18 +87,25 @@ function timeOf(program, {args, input, before}) {
   const {status, stderr} = run(program, args, {stdio: [stdin, 'ignore', 'pipe'], encoding: 'utf8'})
   const time = performance.now() - start
   if (input) closeSync(stdin)
-  if (status !== 0) throw new Error(`${program[0]} ${args.join(' ')} ended with exit code ${status}: ${stderr}`)
+  if (status !== 0) {
+    throw new Error(`${program[0]} ${args.join(' ')} ended with exit code ${status}: ${stderr}`)
+  }
+
   return time
 }
 
 /** @param ratio of two medians; above 1 the second program is better */
 async function table(title, cases, measure, ratio) {
   const row = (cells) => `| ${cells.join(' | ')} |`
-  console.log(`\n${row([title, ...programs.keys()])}\n${row(['---', ...[...programs].map(() => '---')])}`)
+  console.log(
+    `\n${row([title, ...programs.keys()])}\n${row(['---', ...[...programs].map(() => '---')])}`,
+  )
+
   for (const each of cases) {
     const results = [...programs.values()].map((program) => ({program, values: []}))
-    for (let round = 0; round < ROUNDS; round++)
+    for (let round = 0; round < ROUNDS; round++) {
       for (const {program, values} of results) values.push(await measure(program, each))
+    }
     const [theirs, ...ours] = results.map(({values}) => median(values))
     const cells = ours.map((value) => `${human(value)} (${ratio(theirs, value).toFixed(2)})`)
     console.log(row([`\`${each.args.join(' ')}\``, human(theirs), ...cells]))
@@ -103,20 +114,42 @@ async function table(title, cases, measure, ratio) {
 
 const {close} = await startServer()
 const nats = (...args) =>
-  execFileSync(process.execPath, [BIN, ...args], {env, cwd: folder, stdio: ['ignore', 'ignore', 'inherit']})
+  execFileSync(process.execPath, [BIN, ...args], {
+    env,
+    cwd: folder,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
 nats('stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults')
-nats('stream', 'add', 'benchstream', '--subjects', 'j', '--allow-batch', '--allow-fast', '--allow-direct', '--defaults')
+nats(
+  'stream',
+  'add',
+  'benchstream',
+  '--subjects',
+  'j',
+  '--allow-batch',
+  '--allow-fast',
+  '--allow-direct',
+  '--defaults',
+)
 nats('pub', 'orders', '--jetstream', '--quiet', '--count', '100000', 'x'.repeat(128))
 nats('kv', 'add', 'CONFIG')
 nats('kv', 'add', 'benchbucket')
 nats('object', 'add', 'FILES')
 writeFileSync(join(folder, 'lines'), 'hello\n'.repeat(5000))
 writeFileSync(join(folder, 'object'), Buffer.alloc(OBJECT_BYTES, 'object'))
-const entries = Array.from({length: 100_000}, (_, i) => `${JSON.stringify({key: `k${i}`, value: 'v'})}\n`)
+const entries = Array.from(
+  {length: 100_000},
+  (_, i) => `${JSON.stringify({key: `k${i}`, value: 'v'})}\n`,
+)
 writeFileSync(join(folder, 'entries'), entries.join(''))
 nats('kv', 'import', 'CONFIG', 'entries')
 
 console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
-await table('`nats bench`, messages per second', BENCHMARKS, rateOf, (theirs, ours) => ours / theirs)
+await table(
+  '`nats bench`, messages per second',
+  BENCHMARKS,
+  rateOf,
+  (theirs, ours) => ours / theirs,
+)
 await table('command, milliseconds', COMMANDS, timeOf, (theirs, ours) => theirs / ours)
 await close()

@@ -1,4 +1,5 @@
-// The processor time of `stream cat --decode` for each format, and time and memory for bodies at the limits.
+// The processor time of `stream cat --decode` for each format, and time and memory for bodies at
+// the limits.
 //
 //   npm run bench:decode        COMPARE=other/bin/nats.js MESSAGES=50000 npm run bench:decode -- speed
 import {readFileSync, writeFileSync} from 'node:fs'
@@ -79,10 +80,18 @@ async function measureSpeed() {
   console.log(`\n${human(MESSAGES)} messages, the fastest of ${ROUNDS} interleaved runs`)
   for (const [format, body] of Object.entries(BODIES)) {
     await store(MESSAGES, body)
-    const flags = ['--raw', '--decode', format, ...(format === 'avro' ? ['--schema', 'order.avsc'] : [])]
+    const flags = [
+      '--raw',
+      '--decode',
+      format,
+      ...(format === 'avro' ? ['--schema', 'order.avsc'] : []),
+    ]
+
     const times = PROGRAMS.map(() => [])
     for (let round = 0; round < ROUNDS; round++) {
-      for (const [i, program] of PROGRAMS.entries()) times[i].push((await measure(program, flags)).seconds)
+      for (const [i, program] of PROGRAMS.entries()) {
+        times[i].push((await measure(program, flags)).seconds)
+      }
     }
 
     // Other programs on the machine only ever add to the time.
@@ -107,7 +116,9 @@ async function measureLimits() {
       'auto',
       ...(type?.endsWith('avro') ? ['--schema', 'order.avsc'] : []),
     ])
-    console.log(`  ${name.padEnd(40)} ${seconds.toFixed(1).padStart(5)} s ${human(memory).padStart(6)} MB`)
+    console.log(
+      `  ${name.padEnd(40)} ${seconds.toFixed(1).padStart(5)} s ${human(memory).padStart(6)} MB`,
+    )
   }
 }
 

@@ -1,9 +1,21 @@
-// The processor time of `stream cat --expression`, as a ratio to reading the same messages without a filter.
+// The processor time of `stream cat --expression`, as a ratio to reading the same messages without
+// a filter.
 //
 //   npm run bench:filters        MESSAGES=100000 COMPARE=other/bin/nats.js npm run bench:filters
 import {readFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
-import {BIN, check, countLines, folder, human, machine, median, ROUNDS, startServer, timed} from './lab.mjs'
+import {
+  BIN,
+  check,
+  countLines,
+  folder,
+  human,
+  machine,
+  median,
+  ROUNDS,
+  startServer,
+  timed,
+} from './lab.mjs'
 
 const MESSAGES = Number(process.env.MESSAGES ?? 200_000)
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
@@ -25,7 +37,8 @@ const CASES = [
 
 const {api, close} = await startServer()
 await api('STREAM.CREATE.ORDERS', {name: 'ORDERS', subjects: ['orders.*'], storage: 'memory'})
-const body = '{"id": {{Count}}, "items": [{"sku": "a", "price": 1.5}, {"sku": "s{{Count}}", "price": 19.99}]}'
+const body =
+  '{"id": {{Count}}, "items": [{"sku": "a", "price": 1.5}, {"sku": "s{{Count}}", "price": 19.99}]}'
 await timed(MESSAGES, [
   BIN,
   'publish',
@@ -54,7 +67,9 @@ let unfiltered
 for (const [expression, matches] of CASES) {
   const runs = PROGRAMS.map(() => [])
   for (let round = 0; round < ROUNDS; round++) {
-    for (const [i, program] of PROGRAMS.entries()) runs[i].push(await measure(program, expression, matches))
+    for (const [i, program] of PROGRAMS.entries()) {
+      runs[i].push(await measure(program, expression, matches))
+    }
   }
 
   const [own, other] = runs.map(median)

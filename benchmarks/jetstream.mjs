@@ -1,4 +1,5 @@
-// How fast the commands of streams and consumers are, next to plain loops with nats.js. Start-up counts in all.
+// How fast the commands of streams and consumers are, next to plain loops with nats.js. Start-up
+// counts in all.
 //
 //   npm run bench:jetstream        ROUNDS=5 MESSAGES=1000000 BYTES=1073741824 npm run bench:jetstream
 import {randomBytes} from 'node:crypto'
@@ -17,15 +18,24 @@ const BODY = Buffer.alloc(SIZE, 'x')
 const BIG_BODY = 64 * 1024
 const CLIENT = join(import.meta.dirname, 'jetstream-client.mjs')
 
-const [out, archive, backup, lines] = ['out', 'archive', 'backup', 'lines'].map((name) => join(folder, name))
+const [out, archive, backup, lines] = ['out', 'archive', 'backup', 'lines'].map((name) =>
+  join(folder, name),
+)
 const {url, nc, api, close} = await startServer()
 const bare = (mode, ...rest) => [CLIENT, mode, url, ...rest.map(String)]
 
 async function fill(stream, count, body, retention = 'limits') {
   const subject = `${stream.toLowerCase()}.x`
-  const config = {name: stream, subjects: [subject], storage: 'file', retention, max_consumers: 2 * CONSUMERS}
+  const config = {
+    name: stream,
+    subjects: [subject],
+    storage: 'file',
+    retention,
+    max_consumers: 2 * CONSUMERS,
+  }
   await api(`STREAM.CREATE.${stream}`, config)
   if (retention === 'interest') await api(`CONSUMER.CREATE.${stream}.C`, consumer(stream, 'C'))
+
   const every = Math.max(1, Math.floor(4_000_000 / body().length))
   for (let i = 1; i <= count; i++) {
     if (i % every === 0 || i === count) await nc.request(subject, body(), {timeout: 60_000})
@@ -69,17 +79,28 @@ async function publish(args) {
   const result = await timed(LINES, args, {input: lines})
   const {state} = await api('STREAM.INFO.PUBLISH')
   check(args, state.messages, LINES)
-  for (const seq of [1, LINES, ...Array.from({length: 1000}, () => 1 + Math.floor(Math.random() * LINES))]) {
+
+  for (const seq of [
+    1,
+    LINES,
+    ...Array.from({length: 1000}, () => 1 + Math.floor(Math.random() * LINES)),
+  ]) {
     const {message} = await api('STREAM.MSG.GET.PUBLISH', {seq})
-    if (Buffer.from(message.data, 'base64').toString() !== lineOf(seq - 1)) throw new Error(`message ${seq} is wrong`)
+    if (Buffer.from(message.data, 'base64').toString() !== lineOf(seq - 1)) {
+      throw new Error(`message ${seq} is wrong`)
+    }
   }
+
   await api('STREAM.DELETE.PUBLISH')
   return result
 }
 
 async function create(count, request) {
-  for (let i = 0; i < count; i += 50)
-    await Promise.all(Array.from({length: Math.min(50, count - i)}, (_, j) => api(...request(i + j))))
+  for (let i = 0; i < count; i += 50) {
+    await Promise.all(
+      Array.from({length: Math.min(50, count - i)}, (_, j) => api(...request(i + j))),
+    )
+  }
 }
 
 await compare([
@@ -110,25 +131,40 @@ await compare([
   },
   {
     name: `consumer ls, ${CONSUMERS} consumers (goal: under 3 s)`,
-    prepare: () => create(CONSUMERS, (i) => [`CONSUMER.CREATE.SMALL.c${i}`, consumer('SMALL', `c${i}`)]),
+    prepare: () =>
+      create(CONSUMERS, (i) => [`CONSUMER.CREATE.SMALL.c${i}`, consumer('SMALL', `c${i}`)]),
     nats: () => timed(CONSUMERS, [BIN, 'consumer', 'ls', 'SMALL']),
     bare: () => timed(CONSUMERS, bare('consumers', 'SMALL', CONSUMERS)),
   },
   {
     name: `stream ls, ${STREAMS} streams (goal: under 3 s)`,
-    prepare: () => create(STREAMS, (i) => [`STREAM.CREATE.s${i}`, {name: `s${i}`, subjects: [`s${i}`]}]),
+    prepare: () =>
+      create(STREAMS, (i) => [`STREAM.CREATE.s${i}`, {name: `s${i}`, subjects: [`s${i}`]}]),
     nats: () => timed(STREAMS, [BIN, 'stream', 'ls']),
     bare: () => timed(STREAMS, bare('streams', STREAMS)),
   },
   {
     name: `consumer next --count ${NEXT} with acknowledgements (goal: 100,000/s)`,
     prepare: () => fill('NEXT', NEXT, () => BODY),
-    nats: () => next([BIN, 'consumer', 'next', 'NEXT', 'C', '--count', String(NEXT), '--raw', '--timeout', '20s']),
+    nats: () =>
+      next([
+        BIN,
+        'consumer',
+        'next',
+        'NEXT',
+        'C',
+        '--count',
+        String(NEXT),
+        '--raw',
+        '--timeout',
+        '20s',
+      ]),
     bare: () => next(bare('next', 'NEXT', NEXT)),
   },
   {
     name: `publish -J --send-on newline, ${LINES} lines of 128 B (goal: 100,000/s)`,
-    prepare: () => writeFileSync(lines, Array.from({length: LINES}, (_, i) => `${lineOf(i)}\n`).join('')),
+    prepare: () =>
+      writeFileSync(lines, Array.from({length: LINES}, (_, i) => `${lineOf(i)}\n`).join('')),
     nats: () => publish([BIN, 'publish', '-J', 'publish', '--send-on', 'newline']),
     bare: () => publish(bare('publish', 'publish')),
   },

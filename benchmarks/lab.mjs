@@ -1,5 +1,6 @@
-// The common part of the measurements: a temporary server, and commands next to plain loops that do the same work. The runs are
-// interleaved and medians are compared, because machines differ and are noisy. The server shares the cores of the machine.
+// The common part of the measurements: a temporary server, and commands next to plain loops that do
+// the same work. The runs are interleaved and medians are compared, because machines differ and are
+// noisy. The server shares the cores of the machine.
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {
@@ -22,7 +23,9 @@ import {spawnOnLeash} from '../scripts/leash.mjs'
 
 export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 const packages = join(import.meta.dirname, '..', 'packages')
-const packed = existsSync(packages) && readdirSync(packages).find((name) => existsSync(join(packages, name, 'nats')))
+const packed =
+  existsSync(packages) &&
+  readdirSync(packages).find((name) => existsSync(join(packages, name, 'nats')))
 /** The executable, if `npm run package` has made it. */
 export const executable = packed && join(packages, packed, 'nats')
 export const ROUNDS = Number(process.env.ROUNDS ?? 3)
@@ -52,12 +55,23 @@ function watch(child) {
 
 /** Starts a server, and connects to it. Commands use it by default. */
 export async function startServer() {
-  const flags = ['--port', '0', '--http-port', '0', '--jetstream', '--store-dir', join(folder, 'store'), '--install']
+  const flags = [
+    '--port',
+    '0',
+    '--http-port',
+    '0',
+    '--jetstream',
+    '--store-dir',
+    join(folder, 'store'),
+    '--install',
+  ]
+
   const args = [BIN, 'server', 'run', '--json', ...flags]
   const host = watch(spawnOnLeash(process.execPath, args, {env, cwd: folder, stderr: 'ignore'}))
   const server = JSON.parse(String(await once(host.stdout, 'data'))).servers[0]
   host.stdout.resume()
   env.NATS_URL = server.url
+
   const nc = await connect({servers: server.url})
   const monitor = async (page) => (await fetch(`${server.http_url}/${page}`)).json()
   return {
@@ -97,7 +111,8 @@ export function peakMemory({pid}) {
  * Runs a program, and measures its time and memory.
  *
  * @param amount the work for the rate
- * @param options files for stdin and stdout; with `enough`, the program is interrupted when stdout has so many bytes
+ * @param options files for stdin and stdout; with `enough`, the program is interrupted when stdout
+ *   has so many bytes
  */
 export async function timed(amount, args, {input, output, enough = Infinity} = {}) {
   const files = [input && openSync(input, 'r'), output && openSync(output, 'w')]
@@ -107,23 +122,27 @@ export async function timed(amount, args, {input, output, enough = Infinity} = {
   for (const file of files) if (file) closeSync(file)
   let memory = 0
   let seconds
+
   const timer = setInterval(() => {
     memory = Math.max(memory, peakMemory(child))
     if (seconds || !output || statSync(output).size < enough) return
     seconds = elapsed()
     child.kill('SIGINT')
   }, 10)
+
   const code = await child.ended
   clearInterval(timer)
   if (code !== 0) throw new Error(`${args.join(' ')} ended with exit code ${code}`)
+
   seconds ??= elapsed()
   return {rate: amount / seconds, seconds, memory}
 }
 
 export async function countLines(path) {
   let count = 0
-  for await (const chunk of createReadStream(path, {highWaterMark: 1 << 20}))
+  for await (const chunk of createReadStream(path, {highWaterMark: 1 << 20})) {
     for (let at = chunk.indexOf(10); at >= 0; at = chunk.indexOf(10, at + 1)) count++
+  }
   return count
 }
 
@@ -148,7 +167,10 @@ function show(name, results, unit, base) {
   return rate
 }
 
-/** Runs each case: `nats` is the command, `bare` the plain loop. Both return a rate, and perhaps further figures. */
+/**
+ * Runs each case: `nats` is the command, `bare` the plain loop. Both return a rate, and perhaps
+ * further figures.
+ */
 export async function compare(cases) {
   console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
   for (const {name, unit = '/s', prepare, nats, bare} of cases) {
@@ -158,6 +180,7 @@ export async function compare(cases) {
       results.bare.push(await bare())
       results.nats.push(await nats())
     }
+
     console.log(`\n${name}`)
     show('nats', results.nats, unit, show('nats.js loop', results.bare, unit))
   }

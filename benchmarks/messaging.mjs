@@ -23,8 +23,10 @@ async function receive(subject, args, output) {
   await subscribed(subject)
   const start = performance.now()
   run(bare('flood', subject, MESSAGES))
+
   const {memory} = await receiving
   const lost = MESSAGES - (await countLines(file))
+
   // A subscriber that misses messages waits for them in vain.
   const end = lost > 0 ? statSync(file).mtimeMs - performance.timeOrigin : performance.now()
   return {rate: (MESSAGES - lost) / ((end - start) / 1000), lost, memory}
@@ -70,7 +72,8 @@ await compare([
         [BIN, 'reply', 'b.req', '--echo'],
         [BIN, 'req', 'b.req', BODY, '--raw', '--count', String(REQUESTS)],
       ),
-    bare: () => request('b.req2', bare('reply', 'b.req2', 2 * REQUESTS), bare('request', 'b.req2', REQUESTS)),
+    bare: () =>
+      request('b.req2', bare('reply', 'b.req2', 2 * REQUESTS), bare('request', 'b.req2', REQUESTS)),
   },
 ])
 await close()

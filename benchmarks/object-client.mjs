@@ -1,4 +1,5 @@
-// Objects with plain nats.js, which `nats object put` and `get` are measured against: put|get URL BUCKET NAME FILE
+// Objects with plain nats.js, which `nats object put` and `get` are measured against: put|get URL
+// BUCKET NAME FILE
 import {createReadStream} from 'node:fs'
 import {open} from 'node:fs/promises'
 import {Readable} from 'node:stream'
@@ -10,7 +11,9 @@ const nc = await connect({servers: url})
 const store = await new Objm(nc).open(bucket)
 
 if (mode === 'put') {
-  await store.put({name}, Readable.toWeb(createReadStream(file, {highWaterMark: 1024 * 1024})), {timeout: 60_000})
+  await store.put({name}, Readable.toWeb(createReadStream(file, {highWaterMark: 1024 * 1024})), {
+    timeout: 60_000,
+  })
 } else {
   const {data, error} = await store.get(name)
   const handle = await open(file, 'w')

@@ -33,9 +33,17 @@ const small = {orderId: '1767225600000000123', customer: 'Kim', state: 'PAID'}
 const items = repeat(10, (i) => ({sku: `sku-${i}`, count: i + 1, price: 9.99}))
 const CASES = [
   {name: '3 fields', count: 200_000, body: small},
-  {name: '10 items', count: 50_000, body: {...small, at: '2026-01-01T00:00:00.5Z', items, labels: {a: 'b', c: 'd'}}},
+  {
+    name: '10 items',
+    count: 50_000,
+    body: {...small, at: '2026-01-01T00:00:00.5Z', items, labels: {a: 'b', c: 'd'}},
+  },
   {name: 'Struct', count: 20_000, body: {details: {items}}},
-  {name: '500 floats', count: 10_000, body: {samples: repeat(500, (i) => Math.fround(Math.sin(i)))}},
+  {
+    name: '500 floats',
+    count: 10_000,
+    body: {samples: repeat(500, (i) => Math.fround(Math.sin(i)))},
+  },
   {name: '500 integers', count: 20_000, body: {counts: repeat(500, (i) => i * 37)}},
 ]
 
@@ -57,7 +65,15 @@ await api('STREAM.CREATE.ORDERS', {name: 'ORDERS', subjects: ['orders']})
 console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
 for (const {name, count, body} of CASES) {
   await api('STREAM.PURGE.ORDERS')
-  const flags = ['--jetstream', '--no-templates', '--count', String(count), '--encode', 'protobuf', ...SCHEMA]
+  const flags = [
+    '--jetstream',
+    '--no-templates',
+    '--count',
+    String(count),
+    '--encode',
+    'protobuf',
+    ...SCHEMA,
+  ]
   await runToEnd([BIN, 'publish', 'orders', JSON.stringify(body), ...flags])
 
   const times = PROGRAMS.map(() => [])
@@ -66,7 +82,9 @@ for (const {name, count, body} of CASES) {
   }
 
   const [own, other] = times.map(median)
-  const comparison = other ? `   COMPARE: ${other.toFixed(2)} s   ${(own / other).toFixed(2)}x the time` : ''
+  const comparison = other
+    ? `   COMPARE: ${other.toFixed(2)} s   ${(own / other).toFixed(2)}x the time`
+    : ''
   console.log(`  ${name.padEnd(13)} ${human(count).padStart(8)}   ${own.toFixed(2)} s${comparison}`)
 }
 await close()

@@ -1,4 +1,5 @@
-// How long commands take to start, on this Node, on the newest one, and as the executable, as ratios to `node -e 0`.
+// How long commands take to start, on this Node, on the newest one, and as the executable, as
+// ratios to `node -e 0`.
 //
 //   COMPARE=../before/bin/nats.js npm run bench:startup      the same of another build, in the same run
 import {execFileSync, spawnSync} from 'node:child_process'
@@ -11,10 +12,15 @@ const ROUNDS = Number(process.env.ROUNDS ?? 60)
 const OTHER = process.env.COMPARE && resolve(process.env.COMPARE)
 
 const {url, close} = await startServer()
-// Node 20 reads the certificates of NODE_EXTRA_CA_CERTS at every start, which takes it longer than starting.
+// Node 20 reads the certificates of NODE_EXTRA_CA_CERTS at every start, which takes it longer than
+// starting.
 const {NODE_EXTRA_CA_CERTS: _, ...inherited} = process.env
 const env = {...inherited, HOME: home, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: '', NATS_URL: url}
-spawnSync(process.execPath, [BIN, 'stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults'], {env})
+spawnSync(
+  process.execPath,
+  [BIN, 'stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults'],
+  {env},
+)
 
 /** Commands, and their maximum time as a multiple of `node -e 0`. */
 const cases = [
@@ -25,7 +31,11 @@ const cases = [
   {name: 'of names', args: ['__complete', 'fish', 'stream', 'info', '']},
   {name: 'context ls', args: ['context', 'ls']},
   {name: 'pub', args: ['pub', 'bench.startup', 'hello'], goal: 1.6},
-  {name: 'pub, cold', args: ['pub', 'bench.startup', 'hello'], more: {NODE_DISABLE_COMPILE_CACHE: '1'}},
+  {
+    name: 'pub, cold',
+    args: ['pub', 'bench.startup', 'hello'],
+    more: {NODE_DISABLE_COMPILE_CACHE: '1'},
+  },
   {name: 'stream info', args: ['stream', 'info', 'ORDERS'], goal: 1.6},
   {name: 'stream ls', args: ['stream', 'ls'], goal: 1.6},
 ]
@@ -34,8 +44,14 @@ const cases = [
 const newest = newestNode()
 const programs = [
   {name: process.version, node: process.execPath, program: [process.execPath, BIN]},
-  ...(OTHER ? [{name: 'compared', node: process.execPath, program: [process.execPath, OTHER]}] : []),
-  {name: execFileSync(newest, ['--version'], {encoding: 'utf8'}).trim(), node: newest, program: [newest, BIN]},
+  ...(OTHER
+    ? [{name: 'compared', node: process.execPath, program: [process.execPath, OTHER]}]
+    : []),
+  {
+    name: execFileSync(newest, ['--version'], {encoding: 'utf8'}).trim(),
+    node: newest,
+    program: [newest, BIN],
+  },
   ...(executable ? [{name: 'executable', node: newest, program: [executable]}] : []),
 ]
 
@@ -52,8 +68,11 @@ for (let round = -1; round < ROUNDS; round++) {
   // The first round fills the code cache.
   const keep = (times, taken) => round >= 0 && times.push(taken)
   for (const [node, times] of bare) keep(times, time([node, '-e', '0']))
-  for (const {args, more, times} of rows)
-    for (const [i, {program}] of programs.entries()) keep(times[i], time([...program, ...args], more))
+  for (const {args, more, times} of rows) {
+    for (const [i, {program}] of programs.entries()) {
+      keep(times[i], time([...program, ...args], more))
+    }
+  }
 }
 await close()
 
@@ -61,11 +80,17 @@ const cell = (times, node) => {
   const value = median(times)
   return `${value.toFixed(1)} ms ${(value / median(bare.get(node))).toFixed(2)}x`.padStart(17)
 }
-console.log(`${ROUNDS} interleaved runs of each, medians, and ratios to \`node -e 0\` of the same Node\n`)
+console.log(
+  `${ROUNDS} interleaved runs of each, medians, and ratios to \`node -e 0\` of the same Node\n`,
+)
 console.log(`${' '.repeat(12)}${programs.map(({name}) => name.padStart(17)).join('')}`)
-console.log(`${'node -e 0'.padEnd(12)}${programs.map(({node}) => cell(bare.get(node), node)).join('')}`)
+console.log(
+  `${'node -e 0'.padEnd(12)}${programs.map(({node}) => cell(bare.get(node), node)).join('')}`,
+)
 for (const {name, goal, times} of rows) {
   const cells = programs.map(({node}, i) => cell(times[i], node))
   console.log(`${name.padEnd(12)}${cells.join('')}${goal ? `  (goal ${goal}x)` : ''}`)
 }
-if (!executable) console.log('\n`npm run package` makes the executable, which is then measured as well.')
+if (!executable) {
+  console.log('\n`npm run package` makes the executable, which is then measured as well.')
+}

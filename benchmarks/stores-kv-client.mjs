@@ -57,8 +57,14 @@ const modes = {
 }
 
 async function* watchEntries(entries) {
-  for await (const entry of entries)
-    yield {operation: entry.operation, key: entry.key, created: entry.created, string: entry.string()}
+  for await (const entry of entries) {
+    yield {
+      operation: entry.operation,
+      key: entry.key,
+      created: entry.created,
+      string: entry.string(),
+    }
+  }
 }
 
 await modes[mode]()

@@ -1,4 +1,5 @@
-// How fast the commands for many keys of a bucket are, next to plain loops with nats.js. Start-up counts in all.
+// How fast the commands for many keys of a bucket are, next to plain loops with nats.js. Start-up
+// counts in all.
 //
 //   node benchmarks/stores-kv.mjs        ROUNDS=5 KEYS=500000 ENTRIES=200000 node benchmarks/stores-kv.mjs
 import {join} from 'node:path'
@@ -23,12 +24,20 @@ async function makeBucket(name, keys) {
     allow_rollup_hdrs: true,
     allow_direct: true,
   }
-  await api(`STREAM.CREATE.KV_${name}`, {name: `KV_${name}`, subjects: [`$KV.${name}.>`], storage: 'file', ...limits})
+
+  await api(`STREAM.CREATE.KV_${name}`, {
+    name: `KV_${name}`,
+    subjects: [`$KV.${name}.>`],
+    storage: 'file',
+    ...limits,
+  })
+
   for (let i = 0; i < keys; i++) {
     const subject = `$KV.${name}.users.k${i}`
     if (i % 5000 === 4999 || i === keys - 1) await nc.request(subject, VALUE, {timeout: 60_000})
     else nc.publish(subject, VALUE)
   }
+
   // The server needs a moment after so many writes.
   if (keys > 0) await delay(1000)
 }
@@ -49,7 +58,10 @@ async function load(args) {
 
 /** Bytes that `kv watch` prints for ENTRIES keys. */
 const watchedBytes = () => {
-  const digits = Array.from({length: ENTRIES}, (_, i) => String(i).length).reduce((sum, length) => sum + length, 0)
+  const digits = Array.from({length: ENTRIES}, (_, i) => String(i).length).reduce(
+    (sum, length) => sum + length,
+    0,
+  )
   return ENTRIES * ('[2026-11-21 21:16:13] PUT WATCH > users.k: \n'.length + VALUE.length) + digits
 }
 

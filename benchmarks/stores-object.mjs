@@ -1,4 +1,5 @@
-// How fast objects are stored and read, next to the object store of nats.js. Start-up counts in all. Objects are files on disk.
+// How fast objects are stored and read, next to the object store of nats.js. Start-up counts in
+// all. Objects are files on disk.
 //
 //   node benchmarks/stores-object.mjs        ROUNDS=5 BYTES=1073741824 node benchmarks/stores-object.mjs
 import {execFileSync} from 'node:child_process'
@@ -42,8 +43,10 @@ async function put(args) {
   await objm.create(BUCKET)
   const result = await transfer(args)
   const {digest} = await (await objm.open(BUCKET)).info('source')
-  if (Buffer.from(digest.slice(8), 'base64').toString('base64') !== wanted)
+  if (Buffer.from(digest.slice(8), 'base64').toString('base64') !== wanted) {
     throw new Error(`${args.join(' ')} stored the digest ${digest}`)
+  }
+
   return result
 }
 
@@ -54,7 +57,8 @@ async function get(args) {
   return result
 }
 
-const name = (verb) => `object ${verb}, ${BYTES} random bytes, file storage (goal: 450 MB/s, under 200 MB)`
+const name = (verb) =>
+  `object ${verb}, ${BYTES} random bytes, file storage (goal: 450 MB/s, under 200 MB)`
 await compare([
   {
     name: name('put'),

@@ -23,10 +23,21 @@
 //
 // and writes man/, the man pages of that build.
 //
-// Everything is CommonJS because V8's code cache (src/loader.ts) works on scripts. esbuild splits chunks only for ES
-// modules, so each file is converted to CommonJS afterwards.
+// Everything is CommonJS because V8's code cache (src/loader.ts) works on scripts. esbuild splits
+// chunks only for ES modules, so each file is converted to CommonJS afterwards.
 import {createHash} from 'node:crypto'
-import {lstat, mkdir, readdir, readFile, readlink, rename, rm, symlink, utimes, writeFile} from 'node:fs/promises'
+import {
+  lstat,
+  mkdir,
+  readdir,
+  readFile,
+  readlink,
+  rename,
+  rm,
+  symlink,
+  utimes,
+  writeFile,
+} from 'node:fs/promises'
 import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
@@ -67,12 +78,14 @@ async function stage() {
     outExtension: {'.js': '.cjs'},
     define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
   })
+
   const files = new Map()
   for (const {path, text} of split.outputFiles) {
     const options = {format: 'cjs', platform: 'node', target: 'node20', minifyWhitespace: true}
     const {code} = await transform(text, {...options, supported: {'dynamic-import': false}})
     files.set(relative(staging, path), code)
   }
+
   files.set('help.cjs', help.text)
   await writeAll(files)
   const descriptions = await describeCommands(root, relative(root, join(staging, 'commands')))
@@ -82,7 +95,10 @@ async function stage() {
   const hash = createHash('sha256').update(main.text)
   for (const [path, text] of [...files, ...descriptions]) hash.update(`${path}\0${text}\0`)
   const id = hash.digest('hex').slice(0, 16)
-  const packages = await findBundledPackages({...split.metafile.inputs, ...help.inputs, ...main.inputs}, root)
+  const packages = await findBundledPackages(
+    {...split.metafile.inputs, ...help.inputs, ...main.inputs},
+    root,
+  )
   return {id, main: main.text.replaceAll(ID_PLACEHOLDER, id), packages}
 }
 
@@ -99,7 +115,11 @@ async function bundleAlone(name) {
     ...bundling,
     entryPoints: [join(root, `src/${name}.ts`)],
     format: 'cjs',
-    define: {VERSION: JSON.stringify(version), BUILD_ID: JSON.stringify(ID_PLACEHOLDER), EXECUTABLE: "''"},
+    define: {
+      VERSION: JSON.stringify(version),
+      BUILD_ID: JSON.stringify(ID_PLACEHOLDER),
+      EXECUTABLE: "''",
+    },
   })
   return {text: outputFiles[0].text, inputs: metafile.inputs}
 }
@@ -112,8 +132,9 @@ async function put(name, text) {
 }
 
 /**
- * Makes a build the current one by renaming main.cjs. A command that starts at that moment uses either the old or the
- * new build. The old one is kept for a day, because running commands load files from it.
+ * Makes a build the current one by renaming main.cjs. A command that starts at that moment uses
+ * either the old or the new build. The old one is kept for a day, because running commands load
+ * files from it.
  */
 async function install({id, main, packages}) {
   await mkdir(dist, {recursive: true})
@@ -123,6 +144,7 @@ async function install({id, main, packages}) {
   })
   await put('THIRD-PARTY.txt', renderLicences(packages))
   await put('bundled.json', JSON.stringify(packages, ['name', 'version', 'license']))
+
   // npm reads this file and publishes only the current build.
   await put('.npmignore', `/*\n!/main.cjs\n!/THIRD-PARTY.txt\n!/${id}\n`)
   await put('main.cjs', main)
@@ -134,11 +156,14 @@ async function link(id) {
   const path = join(dist, 'commands')
   const old = await readlink(path).catch(() => undefined)
   if (old === join(id, 'commands')) return
+
   const now = new Date()
   if (old) await utimes(join(dist, dirname(old)), now, now).catch(() => {})
   else await rm(path, {recursive: true, force: true})
+
   const temporary = join(dist, `.commands.${process.pid}`)
   await symlink(join(id, 'commands'), temporary, 'junction')
+
   // Windows cannot rename over an existing junction.
   if (process.platform === 'win32') await rm(path, {recursive: true, force: true})
   await rename(temporary, path)

@@ -14,27 +14,38 @@ const PACKAGE = `@oven/bun-${SYSTEM}-${ARCHITECTURE}${IS_MUSL ? '-musl' : ''}`
 const BINARY = SYSTEM === 'windows' ? 'bun.exe' : 'bun'
 
 /**
- * Downloads Bun from the npm registry once, into the cache. It is no dependency, because it is a third of all
- * dependencies in size and only the executable needs it.
+ * Downloads Bun from the npm registry once, into the cache. It is no dependency, because it is a
+ * third of all dependencies in size and only the executable needs it.
  *
  * @returns {string} the path of the binary
  */
 export function fetchBun() {
   const expected = BUN.integrity[PACKAGE]
-  if (!expected) throw new Error(`there is no executable for ${TARGET}; use \`npm install --global .\` instead`)
+  if (!expected) {
+    throw new Error(`there is no executable for ${TARGET}; use \`npm install --global .\` instead`)
+  }
 
-  const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'nats', 'bun', `${BUN.version}-${TARGET}`)
+  const cache = join(
+    process.env.XDG_CACHE_HOME || join(homedir(), '.cache'),
+    'nats',
+    'bun',
+    `${BUN.version}-${TARGET}`,
+  )
+
   const binary = join(cache, BINARY)
   if (existsSync(binary)) return binary
 
   console.error(`Downloading Bun ${BUN.version}`)
   mkdirSync(cache, {recursive: true})
+
   const folder = mkdtempSync(join(cache, 'download-'))
   try {
     const file = join(folder, pack([`${PACKAGE}@${BUN.version}`], folder).filename)
     const actual = `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`
     if (actual !== expected) {
-      throw new Error(`${PACKAGE} has the checksum ${actual}, but scripts/bun.json expects ${expected}`)
+      throw new Error(
+        `${PACKAGE} has the checksum ${actual}, but scripts/bun.json expects ${expected}`,
+      )
     }
 
     extract({file, cwd: folder, sync: true, preserveOwner: false})
@@ -42,5 +53,6 @@ export function fetchBun() {
   } finally {
     rmSync(folder, {recursive: true, force: true})
   }
+
   return binary
 }

@@ -6,7 +6,8 @@ import {fetchBun} from './bun.mjs'
 import {PROGRAM} from './system.mjs'
 
 const root = join(import.meta.dirname, '..')
-const run = (command, ...args) => execFileSync(command, args, {cwd: root, stdio: ['ignore', 'pipe', 'pipe']})
+const run = (command, ...args) =>
+  execFileSync(command, args, {cwd: root, stdio: ['ignore', 'pipe', 'pipe']})
 const runNats = (...args) => run(process.execPath, join(root, 'bin', 'nats.js'), ...args)
 
 /** Compiles the current build into an executable for this machine. */
@@ -25,13 +26,14 @@ export function canStartServer() {
 }
 
 /**
- * Compiles twice: the first executable records which functions short commands call on a temporary server, and the
- * second has them in one place. This saves a tenth of the start.
+ * Compiles twice: the first executable records which functions short commands call on a temporary
+ * server, and the second has them in one place. This saves a tenth of the start.
  */
 export function compileOptimized(output) {
   const folder = mkdtempSync(join(tmpdir(), 'nats-records-'))
   const recorder = join(folder, PROGRAM)
   const records = join(folder, 'records')
+
   try {
     compile(recorder, '--record')
     const record = [process.execPath, join(root, 'scripts', 'record-start.mjs'), recorder, records]

@@ -29,14 +29,17 @@ nats: unstripped-binary-or-object *
 /**
  * Creates a Debian package of the installation that scripts/package.mjs has staged in `folder`.
  *
- * @param author the author of the last commit, used as the maintainer unless DEBFULLNAME and DEBEMAIL are set
+ * @param author the author of the last commit, used as the maintainer unless DEBFULLNAME and
+ *   DEBEMAIL are set
  * @param output the folder for the package
  */
 export async function makeDebianPackage({folder, version, date, author, output}) {
   const architecture = run('dpkg', ['--print-architecture'])
   const {DEBFULLNAME, DEBEMAIL} = process.env
   const maintainer = DEBFULLNAME && DEBEMAIL ? `${DEBFULLNAME} <${DEBEMAIL}>` : author
-  // For dpkg, only a tilde sorts a prerelease before its release. GitHub would remove it from the name of the file.
+
+  // For dpkg, only a tilde sorts a prerelease before its release. GitHub would remove it from the
+  // name of the file.
   const debianVersion = version.replaceAll('-', '~')
   const root = join(output, 'debian')
   const put = async (path, content) => {
@@ -48,9 +51,15 @@ export async function makeDebianPackage({folder, version, date, author, output})
     await mkdir(dirname(join(root, to)), {recursive: true})
     await copyFile(join(folder, from), join(root, to))
   }
+
   await chmod(join(root, PLACES.nats), 0o755)
-  for (const page of await readdir(join(folder, 'man')))
-    await put(`usr/share/man/man1/${page}.gz`, gzipSync(await readFile(join(folder, 'man', page)), {level: 9}))
+  for (const page of await readdir(join(folder, 'man'))) {
+    await put(
+      `usr/share/man/man1/${page}.gz`,
+      gzipSync(await readFile(join(folder, 'man', page)), {level: 9}),
+    )
+  }
+
   const changes = `nats (${debianVersion}) unstable; urgency=medium\n\n  * Release ${version}.\n\n -- ${maintainer}  ${date.toUTCString().replace('GMT', '+0000')}\n`
   await put('usr/share/doc/nats/changelog.gz', gzipSync(changes, {level: 9}))
   await put('usr/share/doc/nats/copyright', COPYRIGHT)
@@ -63,7 +72,13 @@ export async function makeDebianPackage({folder, version, date, author, output})
     'DEBIAN/control',
     control({version: debianVersion, architecture, maintainer, depends: await libraries(root)}),
   )
-  run('dpkg-deb', ['--root-owner-group', '--build', root, join(output, `nats_${version}_${architecture}.deb`)])
+
+  run('dpkg-deb', [
+    '--root-owner-group',
+    '--build',
+    root,
+    join(output, `nats_${version}_${architecture}.deb`),
+  ])
   await rm(root, {recursive: true})
 }
 
@@ -85,10 +100,15 @@ Description: command line for NATS
 async function libraries(root) {
   // dpkg-shlibdeps expects the layout of a source package.
   await mkdir(join(root, 'debian'))
-  await writeFile(join(root, 'debian', 'control'), 'Source: nats\n\nPackage: nats\nArchitecture: any\n')
+  await writeFile(
+    join(root, 'debian', 'control'),
+    'Source: nats\n\nPackage: nats\nArchitecture: any\n',
+  )
+
   const found = run('dpkg-shlibdeps', ['-O', `-e${PLACES.nats}`], {cwd: root})
   await rm(join(root, 'debian'), {recursive: true})
   return found.replace('shlibs:Depends=', '')
 }
 
-const run = (command, args, options) => execFileSync(command, args, {encoding: 'utf8', ...options}).trim()
+const run = (command, args, options) =>
+  execFileSync(command, args, {encoding: 'utf8', ...options}).trim()

@@ -1,5 +1,5 @@
-// Shows an order system on a real cluster, and fails if a command fails. On a terminal, it waits for a key after each
-// step and ends in `nats shell`.
+// Shows an order system on a real cluster, and fails if a command fails. On a terminal, it waits
+// for a key after each step and ends in `nats shell`.
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {cpSync, mkdtempSync, symlinkSync} from 'node:fs'
@@ -61,7 +61,11 @@ function copyShop() {
 
 /** Starts a line of shell in which `nats` is this checkout. It ends with the demo at the latest. */
 function start(line, output) {
-  return spawnOnLeash('bash', ['-c', `nats() { node "$BIN" "$@"; }\n${line}`], {cwd: home, env, ...output})
+  return spawnOnLeash('bash', ['-c', `nats() { node "$BIN" "$@"; }\n${line}`], {
+    cwd: home,
+    env,
+    ...output,
+  })
 }
 
 async function run(line, output) {

@@ -11,10 +11,12 @@ import {readManifest} from './manifest.mjs'
  */
 export async function describeCommands(root, commands) {
   const manifest = Object.values((await readManifest(root, commands)).commands)
-  const load = ({relativePath}) => createRequire(import.meta.url)(join(root, ...relativePath)).default
+  const load = ({relativePath}) =>
+    createRequire(import.meta.url)(join(root, ...relativePath)).default
   const anyCommand = load(manifest[0])
   const isGlobal = (name) => name in anyCommand.baseFlags && name !== 'json'
-  const select = (flags, wanted) => Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
+  const select = (flags, wanted) =>
+    Object.fromEntries(Object.entries(flags).filter(([name]) => wanted(name)))
   const globalFlags = select(manifest[0].flags, isGlobal)
 
   const {guides} = await importSource(root, 'src/help/guides.ts')
@@ -28,13 +30,19 @@ export async function describeCommands(root, commands) {
     root: (await importSource(root, 'src/help/tree.ts')).commandTree(manifest),
     guides: Object.keys(guides),
   }
+
   const shapes = JSON.parse(await readFile(join(root, 'src/shapes.json'), 'utf8'))
   const files = {'index.json': index, 'help/global-flags.json': globalFlags}
   for (const command of manifest) {
-    const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} = command
+    const {id, aliases, summary, description, examples, args, flags, contradictions, exitCodes} =
+      command
     const {impact, impactOfFlags} = new (load(command))([], {bin: 'nats'})
-    if (!impact)
-      throw new Error(`${id} does not declare its impact: add readonly impact = 'reads', 'writes' or 'deletes'`)
+    if (!impact) {
+      throw new Error(
+        `${id} does not declare its impact: add readonly impact = 'reads', 'writes' or 'deletes'`,
+      )
+    }
+
     const own = select(flags, (name) => !isGlobal(name))
     files[`help/${id.replaceAll(':', '/')}.json`] = {
       id,
@@ -51,9 +59,15 @@ export async function describeCommands(root, commands) {
     }
     files[`shapes/${id.replaceAll(':', '/')}.json`] = shapes[id] ?? []
   }
-  const texts = new Map(Object.entries(files).map(([path, content]) => [path, JSON.stringify(content)]))
-  for (const [name, {page}] of Object.entries(guides))
+
+  const texts = new Map(
+    Object.entries(files).map(([path, content]) => [path, JSON.stringify(content)]),
+  )
+
+  for (const [name, {page}] of Object.entries(guides)) {
     texts.set(`guides/${name}.md`, await readFile(join(root, 'docs', page), 'utf8'))
+  }
+
   return texts
 }
 

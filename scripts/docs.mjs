@@ -1,5 +1,6 @@
-// Writes docs/commands/ from `nats help --json` and the types of the commands: an index, a page for each topic and for
-// each command without one, the global flags, and the JSON objects that several commands print.
+// Writes docs/commands/ from `nats help --json` and the types of the commands: an index, a page for
+// each topic and for each command without one, the global flags, and the JSON objects that several
+// commands print.
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {jsonTables} from './json-tables.mjs'
@@ -11,12 +12,15 @@ const folder = join(root, 'docs', 'commands')
 const CONNECTION = '[connection flags](connection-flags.md)'
 
 async function makePages() {
-  const {topics, commands, flags} = describeBuild(join(await realpath(join(root, 'dist', 'commands')), '..'))
+  const {topics, commands, flags} = describeBuild(
+    join(await realpath(join(root, 'dist', 'commands')), '..'),
+  )
   const names = [...new Set(commands.map(({name}) => name.split(' ', 1)[0]))]
   const parts = names.map((name) => {
     const within = (node) => `${node.name} `.startsWith(`${name} `)
     return {name, topics: topics.filter(within), commands: commands.filter(within)}
   })
+
   return {
     'README.md': indexPage(parts),
     'connection-flags.md': connectionPage(flags),
@@ -74,7 +78,10 @@ const commandParts = (command) => [
   prose(describeImpact(command)),
   table(
     ['Argument', 'Meaning'],
-    command.arguments.map((arg) => [code(arg.name.toUpperCase()), prose(arg.description) + fallback(arg)]),
+    command.arguments.map((arg) => [
+      code(arg.name.toUpperCase()),
+      prose(arg.description) + fallback(arg),
+    ]),
   ),
   flagTable(command.flags),
   ...json.outputOf(command.name.replaceAll(' ', ':')),
@@ -87,7 +94,16 @@ const flagTable = (flags) =>
   table(
     ['Flag', 'Value', 'Meaning'],
     flags.map((flag) => {
-      const {name, char, negatable, value, values = value ? [value] : [], description, aliases = []} = flag
+      const {
+        name,
+        char,
+        negatable,
+        value,
+        values = value ? [value] : [],
+        description,
+        aliases = [],
+      } = flag
+
       const names = [...(char ? [`-${char}`] : []), `--${negatable ? '[no-]' : ''}${name}`]
       const also = aliases.length > 0 ? `; also ${codes(aliases.map((alias) => `--${alias}`))}` : ''
       return [codes(names), codes(values), prose(description) + fallback(flag) + also]
@@ -96,16 +112,22 @@ const flagTable = (flags) =>
 
 /** Defaults with spaces are text. Those of boolean flags are part of the description. */
 const fallback = ({type, default: value}) =>
-  value === undefined || type === 'boolean' ? '' : ` (default ${/ /.test(value) ? prose(value) : code(value)})`
+  value === undefined || type === 'boolean'
+    ? ''
+    : ` (default ${/ /.test(value) ? prose(value) : code(value)})`
 
 const commandTable = (commands, page) =>
   table(
     ['Command', 'Summary'],
-    commands.map(({name, summary}) => [`[nats ${name}](${page}#nats-${name.replaceAll(' ', '-')})`, prose(summary)]),
+    commands.map(({name, summary}) => [
+      `[nats ${name}](${page}#nats-${name.replaceAll(' ', '-')})`,
+      prose(summary),
+    ]),
   )
 
 const aliasLine = ({name, aliases}) =>
-  aliases && `${code(`nats ${name}`)} is also known as ${codes(aliases.map((alias) => `nats ${alias}`))}.`
+  aliases &&
+  `${code(`nats ${name}`)} is also known as ${codes(aliases.map((alias) => `nats ${alias}`))}.`
 
 const lines = (...parts) => `${parts.filter(Boolean).join('\n\n')}\n`
 const shell = (commands) => `\`\`\`sh\n${commands.join('\n')}\n\`\`\``
@@ -114,12 +136,15 @@ const code = (text) => `\`${text}\``
 const codes = (texts) => texts.map(code).join(', ')
 
 /** Escapes text for Markdown. */
-const prose = (text) => markUp(text, code, (plain) => plain.replaceAll(/[\\*<~]|(?<!\w)_|_(?!\w)|\](?=[([])/g, '\\$&'))
+const prose = (text) =>
+  markUp(text, code, (plain) => plain.replaceAll(/[\\*<~]|(?<!\w)_|_(?!\w)|\](?=[([])/g, '\\$&'))
 
 /** A | ends a table cell, even within code. */
 function table(titles, rows) {
   const line = (cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
-  return rows.length > 0 && [line(titles), line(titles.map(() => '---')), ...rows.map(line)].join('\n')
+  return (
+    rows.length > 0 && [line(titles), line(titles.map(() => '---')), ...rows.map(line)].join('\n')
+  )
 }
 
 const json = jsonTables(await describeOutputs(root), {page: 'json-objects.md', table, prose})

@@ -14,7 +14,9 @@ const [outfile, ...options] = process.argv.slice(2)
 const isRecorder = options[0] === '--record'
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
-/** Parts of Bun that no code here uses. `websocket` is used, because Bun replaces the package ws. */
+/**
+ * Parts of Bun that no code here uses. `websocket` is used, because Bun replaces the package ws.
+ */
 const UNUSED = `
   archive bun-jsc bundler cli color cookie cron csrf dialogs fs-router glob html-rewriter http2 http3 image inspector intl-segmenter
   json5 jsonc jsonl markdown node-vm password plugin process-report profiler redis s3 secrets semver shell source-maps sql

@@ -25,14 +25,19 @@ const TYPES = {
 } as const
 
 /** Tables with the kinds of configuration fields, by type. */
-const TABLES: {[type: string]: Fields} = {StreamConfig: STREAM_FIELDS, ConsumerConfig: CONSUMER_FIELDS}
+const TABLES: {[type: string]: Fields} = {
+  StreamConfig: STREAM_FIELDS,
+  ConsumerConfig: CONSUMER_FIELDS,
+}
 
 /** The units of fields that are in no table. */
 const TIMES = /^(created|start|stop|last_active|last_activity|leader_since)$|(^|_)(ts|time)$/
 const TEXT_DURATIONS = ['rtt', 'uptime', 'idle']
 const NANOSECONDS = ['active', 'pause_remaining', 'inactive_threshold']
 
-/** Describes the fields of streams, consumers and connections, against which filters are checked. */
+/**
+ * Describes the fields of streams, consumers and connections, against which filters are checked.
+ */
 export function describeServerFields(): {[type: string]: {[name: string]: FieldShape}} {
   const generator = createGenerator({
     path: join(root, `src/lib/{${Object.values(TYPES).map(([file]) => file)}}`),
@@ -48,7 +53,11 @@ export function describeServerFields(): {[type: string]: {[name: string]: FieldS
   return Object.fromEntries(described)
 }
 
-function describeFields({properties = {}}: Schema, definitions: {[type: string]: Schema}, table: Fields = {}) {
+function describeFields(
+  {properties = {}}: Schema,
+  definitions: {[type: string]: Schema},
+  table: Fields = {},
+) {
   const shapes = Object.entries(properties).map(([name, schema]): [string, FieldShape] => {
     const kind = table[name]?.kind
     if (kind === 'time') return [name, 'time']
@@ -60,7 +69,12 @@ function describeFields({properties = {}}: Schema, definitions: {[type: string]:
   return Object.fromEntries(shapes)
 }
 
-function describe(name: string, schema: Schema, definitions: {[type: string]: Schema}, table?: Fields): FieldShape {
+function describe(
+  name: string,
+  schema: Schema,
+  definitions: {[type: string]: Schema},
+  table?: Fields,
+): FieldShape {
   const referred = schema.$ref?.replace('#/definitions/', '')
   if (referred) return describe(name, definitions[referred] ?? {}, definitions, TABLES[referred])
 
@@ -70,12 +84,18 @@ function describe(name: string, schema: Schema, definitions: {[type: string]: Sc
   const {items, properties, additionalProperties} = schema
   if (items) return {items: describe('', items, definitions)}
   if (properties) return {fields: describeFields(schema, definitions, table)}
-  if (typeof additionalProperties === 'object') return {values: describe('', additionalProperties, definitions)}
+  if (typeof additionalProperties === 'object') {
+    return {values: describe('', additionalProperties, definitions)}
+  }
 
   const [type] = [schema.type].flat()
   if (type === 'boolean') return 'boolean'
-  if (type === 'number' || type === 'integer') return NANOSECONDS.includes(name) ? 'nanoseconds' : 'number'
-  if (type !== 'string') throw new TypeError(`filters have no type for the field ${name}: ${JSON.stringify(schema)}`)
+  if (type === 'number' || type === 'integer') {
+    return NANOSECONDS.includes(name) ? 'nanoseconds' : 'number'
+  }
+  if (type !== 'string') {
+    throw new TypeError(`filters have no type for the field ${name}: ${JSON.stringify(schema)}`)
+  }
   if (TIMES.test(name)) return 'time'
   return TEXT_DURATIONS.includes(name) ? 'duration' : 'text'
 }

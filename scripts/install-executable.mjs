@@ -38,7 +38,9 @@ async function buildExecutable(output) {
   if (canStartServer()) {
     compileOptimized(output)
   } else {
-    console.error('No nats-server is available to optimize the executable. It will work, but start a tenth slower.')
+    console.error(
+      'No nats-server is available to optimize the executable. It will work, but start a tenth slower.',
+    )
     compile(output)
   }
   execFileSync(output, ['--version'])
@@ -48,10 +50,15 @@ await runScript(async () => {
   const {dir, help} = readFlags()
   if (help) return console.log(USAGE)
   if (dir === '') exitWithUsage('--dir is empty')
-  if (!existsSync(join(root, 'node_modules'))) throw new Error('the dependencies are missing: run `npm ci` first')
+  if (!existsSync(join(root, 'node_modules'))) {
+    throw new Error('the dependencies are missing: run `npm ci` first')
+  }
 
   // npm runs scripts in the root of the project, and has the folder of the user in INIT_CWD.
-  const folder = resolve(process.env.INIT_CWD ?? '', dir || process.env.NATS_INSTALL_DIR || findDefaultFolder())
+  const folder = resolve(
+    process.env.INIT_CWD ?? '',
+    dir || process.env.NATS_INSTALL_DIR || findDefaultFolder(),
+  )
   prepareFolder(folder)
 
   const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

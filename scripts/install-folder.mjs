@@ -14,7 +14,9 @@ import {homedir} from 'node:os'
 import {delimiter, join, resolve} from 'node:path'
 import {PROGRAM} from './system.mjs'
 
-/** The Go client has the same name and prints its version in the same way, but has no such variable. */
+/**
+ * The Go client has the same name and prints its version in the same way, but has no such variable.
+ */
 const OWN_TEXT = 'NATS_SHELL_CONTEXT'
 
 const listPath = () => (process.env.PATH ?? '').split(delimiter).map((folder) => resolve(folder))
@@ -41,19 +43,36 @@ function makeWritable(folder) {
 
 /** Finds the first folder of PATH that people use for their own programs and can write to. */
 export function findDefaultFolder() {
-  const usual = [join(homedir(), '.local', 'bin'), join(homedir(), 'bin'), '/usr/local/bin', '/opt/homebrew/bin']
+  const usual = [
+    join(homedir(), '.local', 'bin'),
+    join(homedir(), 'bin'),
+    '/usr/local/bin',
+    '/opt/homebrew/bin',
+  ]
   return usual.find((folder) => listPath().includes(folder) && makeWritable(folder)) ?? usual[0]
 }
 
-/** Creates the folder. @throws if the executable cannot be installed there */
+/**
+ * Creates the folder.
+ *
+ * @throws if the executable cannot be installed there
+ */
 export function prepareFolder(folder) {
   const path = join(folder, PROGRAM)
-  if (!makeWritable(folder)) throw new Error(`cannot write to ${folder}; choose another folder with --dir`)
-  if (inspect(path)?.isDirectory()) throw new Error(`${path} is a folder; choose another place with --dir`)
+  if (!makeWritable(folder)) {
+    throw new Error(`cannot write to ${folder}; choose another folder with --dir`)
+  }
+  if (inspect(path)?.isDirectory()) {
+    throw new Error(`${path} is a folder; choose another place with --dir`)
+  }
 }
 
 function isEarlierInstallation(path) {
-  return inspect(path).isFile() && isAccessible(path, constants.R_OK) && readFileSync(path).includes(OWN_TEXT)
+  return (
+    inspect(path).isFile() &&
+    isAccessible(path, constants.R_OK) &&
+    readFileSync(path).includes(OWN_TEXT)
+  )
 }
 
 function findBackupName(path) {
@@ -70,6 +89,7 @@ function findBackupName(path) {
 export function placeExecutable(file, folder, version) {
   const path = join(folder, PROGRAM)
   const installed = `Installed nats ${version} as ${path}`
+
   // Copying can fail half-way, renaming cannot.
   const draft = `${path}.new.${process.pid}`
   try {
@@ -78,6 +98,7 @@ export function placeExecutable(file, folder, version) {
       renameSync(draft, path)
       return [`${installed}. To undo this: rm '${path}'`]
     }
+
     if (isEarlierInstallation(path)) {
       renameSync(draft, path)
       return [`${installed}, in place of the earlier installation.`]
@@ -99,11 +120,17 @@ export function placeExecutable(file, folder, version) {
 /** Says whether typing `nats` runs the executable in a folder. */
 export function describePath(folder) {
   const folders = listPath()
-  if (!folders.includes(folder)) return `The folder is not in your PATH. Add it: export PATH="${folder}:$PATH"`
+  if (!folders.includes(folder)) {
+    return `The folder is not in your PATH. Add it: export PATH="${folder}:$PATH"`
+  }
 
   const earlier = folders.slice(0, folders.indexOf(folder)).map((other) => join(other, PROGRAM))
-  const other = earlier.find((path) => isAccessible(path, constants.X_OK) && !isSameFile(path, join(folder, PROGRAM)))
-  return other ? `Another nats comes first in PATH: ${other}` : 'The folder is in your PATH. Try: nats --help'
+  const other = earlier.find(
+    (path) => isAccessible(path, constants.X_OK) && !isSameFile(path, join(folder, PROGRAM)),
+  )
+  return other
+    ? `Another nats comes first in PATH: ${other}`
+    : 'The folder is in your PATH. Try: nats --help'
 }
 
 /** PATH often has a folder twice, such as /bin and /usr/bin. */

@@ -1,4 +1,6 @@
-/** An object with more fields than this has a table of its own, even if only one command prints it. */
+/**
+ * An object with more fields than this has a table of its own, even if only one command prints it.
+ */
 const MAX_INLINE_FIELDS = 12
 
 /**
@@ -18,14 +20,19 @@ export function jsonTables(outputs, {page, table, prose}) {
     if (isShared(type)) return `[${name}](${file}#${name.toLowerCase()})`
     if (kind === 'array') return items ? `array of ${plural(typeName(items, file))}` : 'array'
     if (kind === 'union') return either(parts.map((part) => typeName(part, file)))
-    if (kind === 'object' && members.length === 0 && others) return `object with values: ${typeName(others, file)}`
+    if (kind === 'object' && members.length === 0 && others) {
+      return `object with values: ${typeName(others, file)}`
+    }
+
     return value === undefined ? kind : `\`${value}\``
   }
 
   /** The objects within a type whose fields are listed with it. */
   const inlineObjects = (type) => {
     if (isShared(type)) return []
-    if (type.kind === 'object') return type.members.length > 0 ? [type] : type.others ? inlineObjects(type.others) : []
+    if (type.kind === 'object') {
+      return type.members.length > 0 ? [type] : type.others ? inlineObjects(type.others) : []
+    }
     return [...(type.parts ?? []), ...(type.items ? [type.items] : [])].flatMap(inlineObjects)
   }
 
@@ -48,6 +55,7 @@ export function jsonTables(outputs, {page, table, prose}) {
     const parts = [true, undefined].flatMap((isStream) => {
       const types = forms.filter(({lines}) => lines === isStream).map(({type}) => type)
       if (types.length === 0) return []
+
       const name = either(types.map((type) => typeName(type, page)))
       const objects = types.flatMap(inlineObjects)
       const what = isStream
@@ -59,7 +67,9 @@ export function jsonTables(outputs, {page, table, prose}) {
   }
 
   const sharedObjects = () =>
-    [...shared].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([name, type]) => [`## ${name}`, fields([type], '')])
+    [...shared]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .flatMap(([name, type]) => [`## ${name}`, fields([type], '')])
 
   return {outputOf, sharedObjects}
 }
@@ -73,18 +83,25 @@ function either(names) {
   return all.length > 1 ? `${all.slice(0, -1).join(', ')} or ${all.at(-1)}` : all[0]
 }
 
-/** Merges the members of objects that can appear in the same place. Those that some objects lack are optional. */
+/**
+ * Merges the members of objects that can appear in the same place. Those that some objects lack are
+ * optional.
+ */
 function mergeMembers(objects) {
   const merged = new Map()
-  for (const {members} of objects)
+  for (const {members} of objects) {
     for (const member of members) {
       const known = merged.get(member.name)
       const types = [known?.type, member.type].flatMap((type) => type?.parts ?? type ?? [])
       const type = types.length > 1 ? {kind: 'union', parts: types} : member.type
       merged.set(member.name, {...member, text: known?.text || member.text, type})
     }
+  }
+
   const isInAll = (name) =>
-    objects.every(({members}) => members.some((member) => member.name === name && !member.isOptional))
+    objects.every(({members}) =>
+      members.some((member) => member.name === name && !member.isOptional),
+    )
   return [...merged.values()].map((member) => ({...member, isOptional: !isInAll(member.name)}))
 }
 
@@ -98,6 +115,7 @@ function findShared(outputs) {
       entry.commands.add(command)
       found.set(type.name, entry)
     }
+
     const within = [
       ...(type.members ?? []).map((member) => member.type),
       type.others,
@@ -106,9 +124,15 @@ function findShared(outputs) {
     ]
     for (const one of within) if (one) visit(one, command)
   }
-  for (const [command, {forms}] of Object.entries(outputs)) for (const {type} of forms) visit(type, command)
+
+  for (const [command, {forms}] of Object.entries(outputs)) {
+    for (const {type} of forms) visit(type, command)
+  }
+
   // A name that stands for several types explains nothing.
   const isShared = ({type, ids, commands}) =>
     ids.size === 1 && (commands.size > 1 || type.members.length > MAX_INLINE_FIELDS)
-  return new Map([...found].filter(([, entry]) => isShared(entry)).map(([name, {type}]) => [name, type]))
+  return new Map(
+    [...found].filter(([, entry]) => isShared(entry)).map(([name, {type}]) => [name, type]),
+  )
 }

@@ -8,9 +8,12 @@ export async function findBundledPackages(inputs, root) {
     const folder = input.match(/^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//)?.[1]
     if (folder) packages.add(folder)
   }
+
   return Promise.all(
     [...packages].sort().map(async (folder) => {
-      const {name, version, license} = JSON.parse(await readFile(join(root, folder, 'package.json'), 'utf8'))
+      const {name, version, license} = JSON.parse(
+        await readFile(join(root, folder, 'package.json'), 'utf8'),
+      )
       const file = (await readdir(join(root, folder))).find((entry) => /^licen[cs]e/i.test(entry))
       const text = file ? await readFile(join(root, folder, file), 'utf8') : `Licence: ${license}\n`
       return {name, version, license, text}

@@ -10,7 +10,10 @@ const VARIABLES = [
     'NATS_SERVER_BIN, NATS_SERVER_INSTALL',
     'The nats-server to run, and 1 to install a missing one: see nats-server-run(1)',
   ],
-  ['NATS_SERVER_CACHE, NATS_SERVER_RELEASES', 'Where servers are installed, and from: see nats-server-install(1)'],
+  [
+    'NATS_SERVER_CACHE, NATS_SERVER_RELEASES',
+    'Where servers are installed, and from: see nats-server-install(1)',
+  ],
   ['NATS_READ_ONLY', '1 refuses commands that write or delete'],
   ['VISUAL, EDITOR', 'The editor for configurations, contexts and values'],
   ['NO_COLOR, FORCE_COLOR', 'Turn colours off, or on where the output is no terminal'],
@@ -22,7 +25,11 @@ const FILES = [
   ['~/.cache/nats/', 'Installed servers, and compiled code; it can be deleted'],
 ]
 
-/** Writes the man pages: nats(1), and one for each topic and command. @param build the folder of a build */
+/**
+ * Writes the man pages: nats(1), and one for each topic and command.
+ *
+ * @param build the folder of a build
+ */
 export async function writeManPages(root, build) {
   const folder = join(root, 'man')
   const pages = makePages(describeBuild(build), await dateOf(root))
@@ -42,12 +49,17 @@ function makePages(program, date) {
   const {version, topics, commands} = program
   const source = `nats ${version}`
   const pages = new Map([
-    ['nats.1', page({names: ['nats'], summary: 'the NATS command line', source, date}, main(program))],
+    [
+      'nats.1',
+      page({names: ['nats'], summary: 'the NATS command line', source, date}, main(program)),
+    ],
   ])
+
   const add = (node, sections) => {
     const names = [node.name, ...(node.aliases ?? [])].map(titleOf)
     pages.set(`${names[0]}.1`, page({names, summary: node.summary, source, date}, sections))
   }
+
   for (const topic of topics) add(topic, topicSections(topic, commands))
   for (const command of commands) add(command, commandSections(command, topics))
   return pages
@@ -68,7 +80,10 @@ const main = ({flags, topics, commands, exit_codes}) => [
   ],
   [
     'COMMANDS',
-    summaries([...commands.filter(({name}) => !name.includes(' ')), ...topics.filter(({name}) => !name.includes(' '))]),
+    summaries([
+      ...commands.filter(({name}) => !name.includes(' ')),
+      ...topics.filter(({name}) => !name.includes(' ')),
+    ]),
   ],
   ['OPTIONS', `Every command takes these, before or after its name.\n${options(flags)}`],
   ['EXIT STATUS', list(exitCodes(exit_codes))],
@@ -95,10 +110,19 @@ const topicSections = ({name}, commands) => [
   ['SEE ALSO', references(['nats'])],
 ]
 
-const commandSections = ({name, usage, summary, description = `${summary}.`, examples, ...command}, topics) => [
-  ['SYNOPSIS', `${bold(`nats ${name}`)}${usage.slice(`nats ${name}`.length).replaceAll(/[^ [\]]+/g, italic)}`],
+const commandSections = (
+  {name, usage, summary, description = `${summary}.`, examples, ...command},
+  topics,
+) => [
+  [
+    'SYNOPSIS',
+    `${bold(`nats ${name}`)}${usage.slice(`nats ${name}`.length).replaceAll(/[^ [\]]+/g, italic)}`,
+  ],
   ['DESCRIPTION', prose(`${description}\n\n${describeImpact(command)}`)],
-  ['ARGUMENTS', list(command.arguments.map((arg) => [italic(arg.name.toUpperCase()), withDefault(arg)]))],
+  [
+    'ARGUMENTS',
+    list(command.arguments.map((arg) => [italic(arg.name.toUpperCase()), withDefault(arg)])),
+  ],
   [
     'OPTIONS',
     `${options(command.flags)}\n.PP\n${prose('The flags to connect with (--server, --context, --creds, …) are in nats(1).')}`,
@@ -109,12 +133,15 @@ const commandSections = ({name, usage, summary, description = `${summary}.`, exa
     'SEE ALSO',
     references([
       'nats',
-      ...topics.filter((topic) => name.startsWith(`${topic.name} `)).map((topic) => titleOf(topic.name)),
+      ...topics
+        .filter((topic) => name.startsWith(`${topic.name} `))
+        .map((topic) => titleOf(topic.name)),
     ]),
   ],
 ]
 
-const summaries = (nodes) => list(nodes.map(({name, summary}) => [`${bold(titleOf(name))}(1)`, summary]))
+const summaries = (nodes) =>
+  list(nodes.map(({name, summary}) => [`${bold(titleOf(name))}(1)`, summary]))
 
 const options = (flags) =>
   list(
@@ -125,7 +152,10 @@ const options = (flags) =>
         `--${negatable ? '[no-]' : ''}${name}`,
         ...(flag.aliases ?? []).map((alias) => `--${alias}`),
       ]
-      return [`${names.map(bold).join(', ')} ${values.map(italic).join('|')}`.trimEnd(), withDefault(flag)]
+      return [
+        `${names.map(bold).join(', ')} ${values.map(italic).join('|')}`.trimEnd(),
+        withDefault(flag),
+      ]
     }),
   )
 

@@ -1,5 +1,5 @@
-// Writes oclif.manifest.json for oclif's tools, and lists the man pages in package.json, because npm installs only
-// listed ones.
+// Writes oclif.manifest.json for oclif's tools, and lists the man pages in package.json, because
+// npm installs only listed ones.
 import {readdir, readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {pathToFileURL} from 'node:url'
@@ -14,17 +14,24 @@ import {Plugin} from '@oclif/core'
 export async function readManifest(root, folder) {
   const pjson = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
   pjson.oclif.commands = folder ?? pjson.oclif.commands
-  const plugin = new Plugin({root, pjson, isRoot: true, ignoreManifest: true, errorOnManifestCreate: true})
+  const plugin = new Plugin({
+    root,
+    pjson,
+    isRoot: true,
+    ignoreManifest: true,
+    errorOnManifestCreate: true,
+  })
   await plugin.load()
+
   // oclif lists files in the order of the file system.
   const commands = Object.entries(plugin.manifest.commands).sort(([a], [b]) => (a < b ? -1 : 1))
   return {...plugin.manifest, commands: Object.fromEntries(commands)}
 }
 
 /**
- * Writes a line per command. oclif finds and loads commands by `id` and `aliases`. `oclif readme` fails without `args`,
- * and shows summaries and flags, which also serve to compare the commands with those of other clients. `oclif manifest`
- * writes everything else.
+ * Writes a line per command. oclif finds and loads commands by `id` and `aliases`. `oclif readme`
+ * fails without `args`, and shows summaries and flags, which also serve to compare the commands
+ * with those of other clients. `oclif manifest` writes everything else.
  */
 function formatManifest({version, commands}) {
   const all = Object.values(commands)
@@ -36,7 +43,9 @@ function formatManifest({version, commands}) {
       aliases,
       hidden,
       summary,
-      args: Object.fromEntries(Object.entries(args).map(([arg, {name, required}]) => [arg, {name, required}])),
+      args: Object.fromEntries(
+        Object.entries(args).map(([arg, {name, required}]) => [arg, {name, required}]),
+      ),
       flags: Object.fromEntries(
         own.map(([flag, {type, char, aliases, allowNo}]) => [
           flag,
@@ -54,5 +63,8 @@ if (import.meta.url === pathToFileURL(process.argv[1]).href) {
   await writeFile(join(root, 'oclif.manifest.json'), formatManifest(await readManifest(root)))
   const file = join(root, 'package.json')
   const man = (await readdir(join(root, 'man'))).sort().map((name) => `man/${name}`)
-  await writeFile(file, `${JSON.stringify({...JSON.parse(await readFile(file, 'utf8')), man}, null, 2)}\n`)
+  await writeFile(
+    file,
+    `${JSON.stringify({...JSON.parse(await readFile(file, 'utf8')), man}, null, 2)}\n`,
+  )
 }

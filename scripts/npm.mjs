@@ -19,7 +19,8 @@ export function npm(args, cwd) {
  *
  * @param {string[]} args
  * @param {string} cwd
- * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of the package
+ * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of the
+ *   package
  */
 export function pack(args, cwd) {
   // npm 11 prints an array, npm 12 an object with the names of the packages as keys.

@@ -6,7 +6,8 @@ import {pack} from './npm.mjs'
 const root = join(import.meta.dirname, '..')
 
 /**
- * Creates the npm package of the current build. Its package.json has no scripts, because npm warns about them.
+ * Creates the npm package of the current build. Its package.json has no scripts, because npm warns
+ * about them.
  *
  * @param {string} destination the folder for the package
  * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of it

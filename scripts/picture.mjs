@@ -1,4 +1,5 @@
-// Writes docs/images/browse.svg: what `nats browse` shows on a terminal. `npm run picture` starts a server for it.
+// Writes docs/images/browse.svg: what `nats browse` shows on a terminal. `npm run picture` starts a
+// server for it.
 import {execFileSync, spawn} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
@@ -8,8 +9,10 @@ import {spawnOnLeash} from './leash.mjs'
 const ROOT = join(import.meta.dirname, '..')
 const SIZE = {cols: 120, rows: 12}
 /** Pixels of a character. */
-const [WIDTH, HEIGHT] = [8.4, 18]
-const [BACKGROUND, FOREGROUND] = ['#1b1f27', '#d7dae0']
+const WIDTH = 8.4
+const HEIGHT = 18
+const BACKGROUND = '#1b1f27'
+const FOREGROUND = '#d7dae0'
 /** By their ANSI numbers: red and yellow. */
 const COLORS = {1: '#ff7b72', 3: '#e3b341'}
 
@@ -49,14 +52,22 @@ function toSvg({buffer: {active}}) {
     const parts = []
     for (let column = 0; column < SIZE.cols; column++) {
       const cell = line.getCell(column)
-      const style = [cell.isInverse() > 0, cell.isBold() > 0, COLORS[cell.getFgColor()] ?? FOREGROUND]
+      const style = [
+        cell.isInverse() > 0,
+        cell.isBold() > 0,
+        COLORS[cell.getFgColor()] ?? FOREGROUND,
+      ]
+
       const last = parts.at(-1)
       if (last && String(last.style) === String(style)) last.text += cell.getChars() || ' '
       else parts.push({column, style, text: cell.getChars() || ' '})
     }
+
     for (const {column, style, text} of parts) shapes.push(...draw(row, column, style, text))
   }
-  const [width, height] = [(SIZE.cols + 2) * WIDTH, (SIZE.rows + 1) * HEIGHT]
+
+  const width = (SIZE.cols + 2) * WIDTH
+  const height = (SIZE.rows + 1) * HEIGHT
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width.toFixed(0)} ${height}" font-family="ui-monospace, Menlo, Consolas, 'DejaVu Sans Mono', monospace" font-size="14">
 <title>nats browse: streams with their rates and backlog, and a consumer that blocks a work queue</title>
 <rect width="100%" height="100%" rx="8" fill="${BACKGROUND}"/>
@@ -66,13 +77,20 @@ ${shapes.join('\n')}
 }
 
 function draw(row, column, [isInverse, isBold, color], text) {
-  const [x, y] = [((column + 1) * WIDTH).toFixed(1), (row + 0.5) * HEIGHT]
+  const x = ((column + 1) * WIDTH).toFixed(1)
+  const y = (row + 0.5) * HEIGHT
   const length = (text.length * WIDTH).toFixed(1)
-  const box = isInverse ? [`<rect x="${x}" y="${y}" width="${length}" height="${HEIGHT}" fill="${color}"/>`] : []
+  const box = isInverse
+    ? [`<rect x="${x}" y="${y}" width="${length}" height="${HEIGHT}" fill="${color}"/>`]
+    : []
   if (text.trim() === '') return box
+
   const escaped = text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
   const look = `fill="${isInverse ? BACKGROUND : color}"${isBold ? ' font-weight="bold"' : ''}`
-  return [...box, `<text x="${x}" y="${y + 13}" ${look} textLength="${length}" xml:space="preserve">${escaped}</text>`]
+  return [
+    ...box,
+    `<text x="${x}" y="${y + 13}" ${look} textLength="${length}" xml:space="preserve">${escaped}</text>`,
+  ]
 }
 
 const bin = join(ROOT, 'bin', 'nats.js')
@@ -82,12 +100,16 @@ const clients = TRAFFIC.map((line) =>
 )
 
 const command = `stty cols ${SIZE.cols} rows ${SIZE.rows}; exec '${process.execPath}' '${bin}' browse`
-const browse = spawn('script', ['-qefc', command, '/dev/null'], {env: {...process.env, TERM: 'xterm-256color'}})
+const browse = spawn('script', ['-qefc', command, '/dev/null'], {
+  env: {...process.env, TERM: 'xterm-256color'},
+})
 const terminal = new xterm.Terminal({...SIZE, allowProposedApi: true})
 const shows = (pattern) =>
   new Promise((resolve) => {
     const look = () => {
-      const lines = Array.from({length: SIZE.rows}, (_, row) => terminal.buffer.active.getLine(row).translateToString())
+      const lines = Array.from({length: SIZE.rows}, (_, row) =>
+        terminal.buffer.active.getLine(row).translateToString(),
+      )
       if (pattern.test(lines.join('\n'))) resolve()
       else setTimeout(look, 20)
     }
@@ -100,4 +122,7 @@ const svg = toSvg(terminal)
 browse.stdin.end('q')
 for (const client of clients) client.stdin.end()
 // The port of the server changes each time.
-writeFileSync(join(ROOT, 'docs', 'images', 'browse.svg'), svg.replace(/127\.0\.0\.1:\d+/, '127.0.0.1:4222'))
+writeFileSync(
+  join(ROOT, 'docs', 'images', 'browse.svg'),
+  svg.replace(/127\.0\.0\.1:\d+/, '127.0.0.1:4222'),
+)

@@ -1,8 +1,10 @@
-// Builds the program after `npm ci`, before `npm pack`, and when npm installs it from a folder or a git address.
+// Builds the program after `npm ci`, before `npm pack`, and when npm installs it from a folder or a
+// git address.
 //
-// For a git address, npm runs `npm install` in a temporary clone, and then packs the clone. Both steps run this script.
-// With --global, the first step inherits that flag: instead of installing the dependencies, it links the global folder
-// to the clone. npm would then unpack the package through this link, and delete the clone.
+// For a git address, npm runs `npm install` in a temporary clone, and then packs the clone. Both
+// steps run this script. With --global, the first step inherits that flag: instead of installing
+// the dependencies, it links the global folder to the clone. npm would then unpack the package
+// through this link, and delete the clone.
 import {execFileSync} from 'node:child_process'
 import {existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync} from 'node:fs'
 import {join} from 'node:path'
@@ -13,11 +15,14 @@ const {name} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 const isRoot = (path) => existsSync(path) && realpathSync(path) === root
 // npm passes stdout on to the reader of `npm pack --json`.
-const runNode = (...args) => execFileSync(process.execPath, args, {cwd: root, stdio: ['ignore', 2, 2]})
+const runNode = (...args) =>
+  execFileSync(process.execPath, args, {cwd: root, stdio: ['ignore', 2, 2]})
 
 /** The link must stay for `npm install --global .`, which does not pack. */
 function isPackingThroughLink(folder) {
-  return isRoot(env.npm_package_resolved ?? '') && isRoot(folder) && lstatSync(folder).isSymbolicLink()
+  return (
+    isRoot(env.npm_package_resolved ?? '') && isRoot(folder) && lstatSync(folder).isSymbolicLink()
+  )
 }
 
 const isGlobal = env.npm_config_global === 'true' || env.npm_config_location === 'global'
@@ -26,7 +31,15 @@ const globalFolder = join(env.npm_config_global_prefix ?? '', modules, name)
 
 if (isGlobal && !existsSync(join(root, 'node_modules'))) {
   // This runs the script again, which then builds.
-  runNode(env.npm_execpath, 'ci', '--global=false', '--location=project', '--include=dev', '--no-audit', '--no-fund')
+  runNode(
+    env.npm_execpath,
+    'ci',
+    '--global=false',
+    '--location=project',
+    '--include=dev',
+    '--no-audit',
+    '--no-fund',
+  )
 } else if (isGlobal && isPackingThroughLink(globalFolder)) {
   unlinkSync(globalFolder)
   mkdirSync(globalFolder)

@@ -27,6 +27,8 @@ export const markUp = (text, code, plain) =>
 
 /** `Impact: reads; with --ack: deletes.` */
 export function describeImpact({impact, flags}) {
-  const exceptions = flags.filter((flag) => flag.impact).map((flag) => `with --${flag.name}: ${flag.impact}`)
+  const exceptions = flags
+    .filter((flag) => flag.impact)
+    .map((flag) => `with --${flag.name}: ${flag.impact}`)
   return `Impact: ${[impact, ...exceptions].join('; ')}.`
 }

@@ -1,5 +1,5 @@
-// Runs short commands with an executable that records the functions they call. `scripts/executable.mjs` places these
-// functions together.
+// Runs short commands with an executable that records the functions they call.
+// `scripts/executable.mjs` places these functions together.
 //
 //   nats server exec --jetstream -- node scripts/record-start.mjs RECORDER FOLDER
 import {execFileSync} from 'node:child_process'
@@ -28,8 +28,9 @@ const [recorder, folder] = process.argv.slice(2)
 mkdirSync(folder)
 const home = dirname(recorder)
 const env = {...process.env, HOME: home, USERPROFILE: home, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: ''}
-for (const [index, command] of COMMANDS.entries())
+for (const [index, command] of COMMANDS.entries()) {
   execFileSync(recorder, command.split(' '), {
     env: {...env, BUN_AOT_ORDER_OUT: join(folder, `${index}.order`)},
     stdio: ['ignore', 'ignore', 'inherit'],
   })
+}

@@ -8,7 +8,9 @@ const SPECIAL = {'\\': '\\(rs', '-': '\\-', "'": '\\(aq', '`': '\\(ga', '^': '\\
 const escaped = (text) =>
   text.replaceAll(
     /[\\'`^~-]|[^\x00-\x7f]/gu,
-    (character) => SPECIAL[character] ?? `\\[u${character.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}]`,
+    (character) =>
+      SPECIAL[character] ??
+      `\\[u${character.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}]`,
   )
 
 /** A line that begins with a dot would be a macro. */
@@ -21,7 +23,9 @@ export const italic = (text) => `\\fI${escaped(text)}\\fR`
 function fold(line, joint = '') {
   const lines = ['']
   for (const word of line.split(/(?<= )/)) {
-    if (lines.at(-1) && lines.at(-1).length + word.trimEnd().length + joint.length > WIDTH) lines.push('')
+    if (lines.at(-1) && lines.at(-1).length + word.trimEnd().length + joint.length > WIDTH) {
+      lines.push('')
+    }
     lines[lines.length - 1] += word
   }
   return lines.map((part) => guard(joint ? part : part.trimEnd())).join(`${joint}\n`)
@@ -45,7 +49,8 @@ export const code = (lines) =>
   ].join('\n')
 
 /** Tagged paragraphs. Their text is already in roff. */
-export const list = (rows) => rows.map(([tag, text]) => `.TP\n${fold(tag, '\\')}\n${prose(text)}`).join('\n')
+export const list = (rows) =>
+  rows.map(([tag, text]) => `.TP\n${fold(tag, '\\')}\n${prose(text)}`).join('\n')
 
 /** References to other pages of section 1. */
 export const references = (names) => fold(names.map((name) => `${bold(name)}(1)`).join(', '))
@@ -58,8 +63,12 @@ export const references = (names) => fold(names.map((name) => `${bold(name)}(1)`
  */
 export function page({names, summary, source, date}, sections) {
   const [title] = names
-  const all = [['NAME', fold(`${names.map(escaped).join(', ')} \\- ${escaped(summary)}`)], ...sections]
+  const all = [
+    ['NAME', fold(`${names.map(escaped).join(', ')} \\- ${escaped(summary)}`)],
+    ...sections,
+  ]
   const texts = all.filter(([, text]) => text).map(([heading, text]) => `.SH ${heading}\n${text}\n`)
+
   // Hyphenated or justified commands could not be copied.
   return `.TH ${title.toUpperCase()} 1 ${date} "${source}" "NATS"\n.nh\n.ad l\n${texts.join('')}`
 }

@@ -1,4 +1,6 @@
-/** Runs the main function of a script. A failure is reported as a message instead of a stack trace. */
+/**
+ * Runs the main function of a script. A failure is reported as a message instead of a stack trace.
+ */
 export async function runScript(main) {
   try {
     await main()

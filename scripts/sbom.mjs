@@ -1,11 +1,18 @@
 /**
- * Renders the software bill of materials in the CycloneDX format, because scanners see no dependencies in a bundle.
- * The libraries inside Bun are not listed: its packages do not state their versions.
+ * Renders the software bill of materials in the CycloneDX format, because scanners see no
+ * dependencies in a bundle. The libraries inside Bun are not listed: its packages do not state
+ * their versions.
  */
 export function renderSbom({version, date, bundledPackages, bunVersion}) {
-  const runtime = {...describePackage({name: 'bun', version: bunVersion, license: 'MIT'}), type: 'platform'}
+  const runtime = {
+    ...describePackage({name: 'bun', version: bunVersion, license: 'MIT'}),
+    type: 'platform',
+  }
+
   // npm may have installed one version in several folders.
-  const libraries = new Map(bundledPackages.map(describePackage).map((library) => [library.purl, library]))
+  const libraries = new Map(
+    bundledPackages.map(describePackage).map((library) => [library.purl, library]),
+  )
   const components = [runtime, ...libraries.values()]
 
   const sbom = {
@@ -30,5 +37,12 @@ export function renderSbom({version, date, bundledPackages, bunVersion}) {
 
 function describePackage({name, version, license}) {
   const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`
-  return {type: 'library', 'bom-ref': purl, name, version, purl, licenses: license ? [{expression: license}] : []}
+  return {
+    type: 'library',
+    'bom-ref': purl,
+    name,
+    version,
+    purl,
+    licenses: license ? [{expression: license}] : [],
+  }
 }

@@ -2,26 +2,44 @@ import {readdir} from 'node:fs/promises'
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
 
-// TypeScript 7, which checks this project, has no compiler API. The TypeScript of ts-json-schema-generator has one.
+// TypeScript 7, which checks this project, has no compiler API. The TypeScript of
+// ts-json-schema-generator has one.
 const ts = createRequire(import.meta.resolve('ts-json-schema-generator'))('typescript')
-const {Any, BigIntLike, BooleanLike, Never, NonPrimitive, Null, NumberLike, StringLike, Undefined, Unknown, Void} =
-  ts.TypeFlags
+const {
+  Any,
+  BigIntLike,
+  BooleanLike,
+  Never,
+  NonPrimitive,
+  Null,
+  NumberLike,
+  StringLike,
+  Undefined,
+  Unknown,
+  Void,
+} = ts.TypeFlags
 let checker
 
 /**
- * The JSON that each command prints, from the types of its class: `run` returns a single value, `emit` takes the lines
- * of a stream.
+ * The JSON that each command prints, from the types of its class: `run` returns a single value,
+ * `emit` takes the lines of a stream.
  *
- * @returns by command ID: the `forms` of the output, with the `type` of each as `describe` returns it, and the comment
- *   on `run`
+ * @returns by command ID: the `forms` of the output, with the `type` of each as `describe` returns
+ *   it, and the comment on `run`
  */
 export async function describeOutputs(root) {
   const folder = join(root, 'src', 'commands')
-  const paths = (await readdir(folder, {recursive: true})).filter((path) => path.endsWith('.ts')).sort()
+  const paths = (await readdir(folder, {recursive: true}))
+    .filter((path) => path.endsWith('.ts'))
+    .sort()
   const files = [join(root, 'src', 'globals.d.ts'), ...paths.map((path) => join(folder, path))]
   const {config} = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile)
-  const program = ts.createProgram(files, ts.convertCompilerOptionsFromJson(config.compilerOptions, root).options)
+  const program = ts.createProgram(
+    files,
+    ts.convertCompilerOptionsFromJson(config.compilerOptions, root).options,
+  )
   checker = program.getTypeChecker()
+
   return Object.fromEntries(
     paths.map((path) => {
       const id = path.replace(/\.ts$/, '').replaceAll(/[\\/]/g, ':')
@@ -42,19 +60,22 @@ export function formatShapes(outputs) {
 function outputsOf(file) {
   const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(file))
   const command = checker.getDeclaredTypeOfSymbol(exported.find(({name}) => name === 'default'))
-  const signatureOf = (method) => checker.getTypeOfSymbol(command.getProperty(method)).getCallSignatures()[0]
+  const signatureOf = (method) =>
+    checker.getTypeOfSymbol(command.getProperty(method)).getCallSignatures()[0]
   const result = checker.getAwaitedType(signatureOf('run').getReturnType())
   const line = checker.getTypeOfSymbol(signatureOf('emit').parameters[0])
   const forms = [
     ...printedParts(result).map((part) => ({type: describe(part)})),
     ...printedParts(line).map((part) => ({lines: true, type: describe(part)})),
   ]
+
   // Not getDocumentationComment, which also returns the comment of the base class.
   const [comment] = command.getProperty('run').declarations[0].jsDoc ?? []
   return {forms, text: ts.getTextOfJSDocComment(comment?.comment)?.replaceAll('\n', ' ')}
 }
 
-const commentOn = (symbol) => ts.displayPartsToString(symbol.getDocumentationComment(checker)).replaceAll('\n', ' ')
+const commentOn = (symbol) =>
+  ts.displayPartsToString(symbol.getDocumentationComment(checker)).replaceAll('\n', ' ')
 
 const has = (type, flags) => (type.flags & flags) !== 0
 
@@ -63,8 +84,9 @@ const printedParts = (type) =>
   (type.isUnion() ? type.types : [type]).filter((part) => !has(part, Undefined | Void | Never))
 
 /**
- * Describes a type as `{kind}`: `any`, `string`, `number`, `boolean` or `null`; `array` with `items`; `union` with its
- * `parts`; `object` with its `members`, the type of `others`, and the name and `id` of the type.
+ * Describes a type as `{kind}`: `any`, `string`, `number`, `boolean` or `null`; `array` with
+ * `items`; `union` with its `parts`; `object` with its `members`, the type of `others`, and the
+ * name and `id` of the type.
  *
  * @param above the types that it is part of: a type that contains itself ends there
  */
@@ -75,26 +97,37 @@ function describe(type, above = []) {
   if (has(type, BooleanLike)) return {kind: 'boolean'}
   if (has(type, Null)) return {kind: 'null'}
   if (above.includes(type)) return {kind: 'any'}
+
   const within = [...above, type]
   const describeAll = (types) => {
     const parts = types.map((one) => describe(one, within))
     return parts.length === 1 ? parts[0] : {kind: 'union', parts}
   }
+
   if (type.isUnion()) return describeAll(printedParts(type))
   if (checker.isArrayType(type) || checker.isTupleType(type)) {
     const items = checker.getTypeArguments(type).flatMap(printedParts)
     return {kind: 'array', items: items.length > 0 ? describeAll(items) : undefined}
   }
+
   const members = checker.getPropertiesOfType(type).flatMap((symbol) => {
     const all = checker.getTypeOfSymbol(symbol)
     const types = printedParts(all)
     if (types.length === 0) return []
     const isOptional =
-      (symbol.flags & ts.SymbolFlags.Optional) !== 0 || (all.isUnion() && all.types.length > types.length)
+      (symbol.flags & ts.SymbolFlags.Optional) !== 0 ||
+      (all.isUnion() && all.types.length > types.length)
     return [{name: symbol.name, text: commentOn(symbol), isOptional, type: describeAll(types)}]
   })
+
   const index = type.getStringIndexType()
-  return {kind: 'object', id: type.id, name: type.aliasSymbol?.name, members, others: index && describe(index, within)}
+  return {
+    kind: 'object',
+    id: type.id,
+    name: type.aliasSymbol?.name,
+    members,
+    others: index && describe(index, within),
+  }
 }
 
 /** A type as `nats help --json` describes it. */
@@ -102,8 +135,10 @@ function shapeOf({kind, parts, items, members, others}) {
   if (kind === 'union') return parts.map(shapeOf).reduce(merge)
   if (kind === 'array') return items ? [shapeOf(items)] : []
   if (kind !== 'object') return kind
+
   const shapes = members.map(({name, type}) => [name, shapeOf(type)])
-  // Objects of newer servers may have additional members. They are only listed if the names are data.
+  // Objects of newer servers may have additional members. They are only listed if the names are
+  // data.
   const other = others && shapeOf(others)
   if (other && (other !== 'any' || members.length === 0)) shapes.push(['*', other])
   return Object.fromEntries(shapes.sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -112,10 +147,16 @@ function shapeOf({kind, parts, items, members, others}) {
 function merge(a, b) {
   if (a === 'null') return b
   if (b === 'null' || a === b) return a
-  if (typeof a === 'string' || typeof b === 'string' || Array.isArray(a) !== Array.isArray(b)) return 'any'
+  if (typeof a === 'string' || typeof b === 'string' || Array.isArray(a) !== Array.isArray(b)) {
+    return 'any'
+  }
   if (Array.isArray(a)) return a.length > 0 && b.length > 0 ? [merge(a[0], b[0])] : [...a, ...b]
+
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])].sort()
   return Object.fromEntries(
-    names.map((name) => [name, name in a && name in b ? merge(a[name], b[name]) : (a[name] ?? b[name])]),
+    names.map((name) => [
+      name,
+      name in a && name in b ? merge(a[name], b[name]) : (a[name] ?? b[name]),
+    ]),
   )
 }

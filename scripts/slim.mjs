@@ -1,8 +1,8 @@
 import {readFile} from 'node:fs/promises'
 import {join} from 'node:path'
 
-// Modules that libraries load although this program rarely or never needs them. docs/dependencies.md explains the
-// largest ones.
+// Modules that libraries load although this program rarely or never needs them.
+// docs/dependencies.md explains the largest ones.
 
 const here = (file) => join(import.meta.dirname, 'slim', file)
 
@@ -29,7 +29,11 @@ const REPLACED = [
   // Creates number formatters when it is loaded.
   [/^\.\/HistogramLogWriter$/, /hdr-histogram-js/, 'unused.cjs'],
   // Only gauges and counters are used.
-  [/^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/, /prom-client/, 'unused.cjs'],
+  [
+    /^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/,
+    /prom-client/,
+    'unused.cjs',
+  ],
   // src/lib/wire/transport.ts handles TLS and name resolution.
   [/^node:(tls|dns)$/, /@nats-io[\\/]transport-node/, 'unused.cjs'],
 ]
@@ -44,21 +48,28 @@ export const slim = {
       if (path === './help' && /[\\/]parser[\\/]/.test(importer)) return undefined
       return {path: here('oclif.cjs')}
     })
+
     for (const [filter, asking, file] of REPLACED) {
-      build.onResolve({filter}, ({importer}) => (asking.test(importer) ? {path: here(file)} : undefined))
+      build.onResolve({filter}, ({importer}) =>
+        asking.test(importer) ? {path: here(file)} : undefined,
+      )
     }
-    // oclif listens to errors of stdout, for which Node and Bun open it as a stream. Bun then leaves a shared stdout
-    // non-blocking, so that other programs fail.
+
+    // oclif listens to errors of stdout, for which Node and Bun open it as a stream. Bun then
+    // leaves a shared stdout non-blocking, so that other programs fail.
     build.onLoad({filter: /@oclif[\\/]core[\\/]lib[\\/]command\.js$/}, async ({path}) => {
       const text = await readFile(path, 'utf8')
       const contents = text.replace(/^process\.stdout\.on\(.*?^\}\);$/ms, '')
       if (contents === text) throw new Error(`${path} no longer listens to errors of stdout`)
       return {contents, loader: 'js'}
     })
-    // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it busy for a minute.
+
+    // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it
+    // busy for a minute.
     build.onLoad({filter: /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/}, async ({path}) => {
       const text = await readFile(path, 'utf8')
-      const check = 'if (oubt + ml > spl || spl + ll > buf.length) throw new RangeError("block too large");'
+      const check =
+        'if (oubt + ml > spl || spl + ll > buf.length) throw new RangeError("block too large");'
       const contents = text.replace('for (var i = 0; i < ll; ++i) {', `${check} $&`)
       if (contents === text) throw new Error(`${path} no longer copies literals in a loop`)
       return {contents, loader: 'js'}

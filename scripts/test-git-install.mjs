@@ -1,8 +1,17 @@
-// Installs the last commit with npm from a git address: globally, again as an update, and in a project. Then links a
-// clone. Each installation builds the program, which is too slow for `npm test`.
+// Installs the last commit with npm from a git address: globally, again as an update, and in a
+// project. Then links a clone. Each installation builds the program, which is too slow for
+// `npm test`.
 import assert from 'node:assert/strict'
 import {execFileSync} from 'node:child_process'
-import {lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {pathToFileURL} from 'node:url'
@@ -16,7 +25,9 @@ const address = `git+${pathToFileURL(clone)}`
 const prefix = join(folder, 'global')
 const project = join(folder, 'project')
 /** Without the settings that `npm run` passes on, such as the prefix. */
-const env = Object.fromEntries(Object.entries(process.env).filter(([key]) => !key.startsWith('npm_')))
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(([key]) => !key.startsWith('npm_')),
+)
 
 function install(cwd, ...args) {
   console.log(`$ npm install ${args.join(' ')}`)
@@ -39,7 +50,11 @@ try {
   mkdirSync(project)
   writeFileSync(join(project, 'package.json'), '{}')
   install(project, address)
-  assert.deepEqual(readdirSync(join(project, 'node_modules')), ['.bin', '.package-lock.json', name.split('/')[0]])
+  assert.deepEqual(readdirSync(join(project, 'node_modules')), [
+    '.bin',
+    '.package-lock.json',
+    name.split('/')[0],
+  ])
   tryProgram(join(project, 'node_modules', '.bin', 'nats'))
 
   install(clone, '--global', '--prefix', prefix, '.')

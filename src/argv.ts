@@ -1,5 +1,13 @@
 import {UsageError} from './lib/base/errors.ts'
-import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag, words} from './lib/base/flag-words.ts'
+import {
+  type FlagShape,
+  flagTable,
+  flagWord,
+  isSecretFlag,
+  nearest,
+  shownFlag,
+  words,
+} from './lib/base/flag-words.ts'
 import {quote} from './lib/base/secrets.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
@@ -13,7 +21,10 @@ export type Node = {
   names: Record<string, string>
 }
 
-/** Content of index.json, which scripts/describe.mjs writes: everything that is needed to find a command. */
+/**
+ * Content of index.json, which scripts/describe.mjs writes: everything that is needed to find a
+ * command.
+ */
 export type Index = {
   globalFlags: Record<string, FlagShape>
   root: Node
@@ -43,7 +54,10 @@ const RUN_PLUGIN = 'plugins:run'
 /** These flags identify the old form of `bench`. */
 const OLD_BENCH = /^--(pub|sub|request|reply|js|kv)(=|$)/
 
-/** The words before the arguments of a command: its names, with global flags before and between them. */
+/**
+ * The words before the arguments of a command: its names, with global flags before and between
+ * them.
+ */
 type Start = {
   /** The command or topic; the root if there is none. */
   node: Node
@@ -61,8 +75,8 @@ type Start = {
 type GlobalFlags = Map<string, FlagShape & {name: string}>
 
 /**
- * Finds the command of a command line. As in the Go client, global flags may appear anywhere, commands and topics have
- * aliases, and `help` equals `--help`.
+ * Finds the command of a command line. As in the Go client, global flags may appear anywhere,
+ * commands and topics have aliases, and `help` equals `--help`.
  *
  * @throws UsageError for an unknown command of a topic, or an unknown flag before the command
  */
@@ -72,17 +86,24 @@ export function interpret(argv: string[], index: Index): Request {
   const {node, id, leading, help, rest} = start
   const [word] = rest
   if (id === '' && word === '--version') return {kind: 'version'}
-  if (id === '' && word === 'flags' && help)
+  if (id === '' && word === 'flags' && help) {
     return argv.some(isJson) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
+  }
 
   if (id === '' && help && word !== undefined && index.guides.includes(word)) {
-    if (rest.length > 1 || leading.some(isJson))
-      throw new UsageError(`the guide ${word} takes no arguments or flags`, `run: nats help ${word}`)
+    if (rest.length > 1 || leading.some(isJson)) {
+      throw new UsageError(
+        `the guide ${word} takes no arguments or flags`,
+        `run: nats help ${word}`,
+      )
+    }
     return {kind: 'guide', name: word}
   }
 
   const ownFlags = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest
-  const isOldBench = id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
+  const isOldBench =
+    id === 'bench' && !continuesSecret(start) && ownFlags.some((flag) => OLD_BENCH.test(flag))
+
   if (word !== undefined && !node.id && !isOldBench) {
     if (isFlag(word)) throw unknownLeadingFlag(word, id, globals)
     const unknown = new UnknownCommand(word, start)
@@ -91,10 +112,12 @@ export function interpret(argv: string[], index: Index): Request {
   }
 
   // The words after the name of a plugin are passed on, also --help.
-  if (node.id === RUN_PLUGIN && !help && /^[^-]/.test(word ?? ''))
+  if (node.id === RUN_PLUGIN && !help && /^[^-]/.test(word ?? '')) {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
-  if (help || ownFlags.includes('--help'))
+  }
+  if (help || ownFlags.includes('--help')) {
     return {kind: [...leading, ...ownFlags].some(isJson) ? 'help as JSON' : 'help', id}
+  }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
   return argv.length === leading.length ? {kind: 'help', id: ''} : {kind: 'incomplete', id}
@@ -124,11 +147,16 @@ function readFlag(start: Start, globals: GlobalFlags): Start | undefined {
   if (!isFlag(word)) return undefined
   // The remaining words are arguments: `nats context -- -`.
   if (word === '--' && !node.id) return {...start, rest: rest.slice(1)}
+
   const {written, attached} = flagWord(word)
   const flag = isJson(word) && !node.id ? JSON_FLAG : globals.get(written)
   if (!flag) return undefined
+
   const length = flag.type === 'option' && !attached ? 2 : 1
-  if (rest.length < length) throw new UsageError(`--${flag.name} needs a value`, 'see: nats help flags')
+  if (rest.length < length) {
+    throw new UsageError(`--${flag.name} needs a value`, 'see: nats help flags')
+  }
+
   return {
     ...start,
     leading: [...leading, ...rest.slice(0, length)],
@@ -141,21 +169,28 @@ function readFlag(start: Start, globals: GlobalFlags): Start | undefined {
 function readName(start: Start): Start | undefined {
   const {node, id} = start
   const [word = '', ...rest] = start.rest
+
   // `nats errors 10065` is `nats errors lookup 10065`.
-  if (id === 'errors' && /^\d+$/.test(word)) return {...start, node: node.children.lookup!, id: 'errors:lookup'}
+  if (id === 'errors' && /^\d+$/.test(word)) {
+    return {...start, node: node.children.lookup!, id: 'errors:lookup'}
+  }
+
   const name = own(node.names, word) ?? word
   const child = own(node.children, name)
-  return child && {...start, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
+  return (
+    child && {...start, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
+  )
 }
 
 const isFlag = (word: string) => word.startsWith('-') && word !== '-'
 
 /**
- * Whether the next word may be the rest of a secret that contains a space but is not in quotes. It must not be taken
- * for the subject of a benchmark, because that is printed.
+ * Whether the next word may be the rest of a secret that contains a space but is not in quotes. It
+ * must not be taken for the subject of a benchmark, because that is printed.
  */
 const continuesSecret = ({lastFlag = '', rest: [word = '']}: Start) =>
-  isSecretFlag(lastFlag) && (['user', 'password', 'token', 'seed', 'jwt'].includes(lastFlag) || word.includes('@'))
+  isSecretFlag(lastFlag) &&
+  (['user', 'password', 'token', 'seed', 'jwt'].includes(lastFlag) || word.includes('@'))
 
 /** Not a global flag: every command declares it. */
 const JSON_FLAG = {name: 'json', type: 'boolean'} as const
@@ -193,5 +228,8 @@ function unknownLeadingFlag(word: string, topic: string, globals: GlobalFlags): 
     [...globals.keys()].map((name) => name.replace(/^-+/, '')),
   )
   const hint = near ? `did you mean --${near}?` : 'put the flags of a command after its name'
-  return new UsageError(`unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${topic}` : ''}`, hint)
+  return new UsageError(
+    `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${topic}` : ''}`,
+    hint,
+  )
 }

@@ -15,5 +15,8 @@ interface ImportMeta {
 /** The parts of Bun that the executable uses. */
 declare const Bun: {
   file(fd: number): {stream(): ReadableStream<Uint8Array>}
-  connect(options: {fd: number; socket: {data(): void; close(): void}}): Promise<{end(): void; unref(): void}>
+  connect(options: {
+    fd: number
+    socket: {data(): void; close(): void}
+  }): Promise<{end(): void; unref(): void}>
 }

@@ -15,7 +15,9 @@ const parts: {[name: string]: () => unknown} = {
 }
 
 /** Loads `commands/context/add`, or a part such as `help`. */
-export const load = async (name: string): Promise<unknown> => (parts[name] ?? commands[`./${name}.ts`])!()
+export const load = async (name: string): Promise<unknown> =>
+  (parts[name] ?? commands[`./${name}.ts`])!()
 
 /** Reads a file of the build, such as `index.json`. */
-export const readBuildFile = (name: string): string => readFileSync(join(import.meta.dirname, BUILD_ID, name), 'utf8')
+export const readBuildFile = (name: string): string =>
+  readFileSync(join(import.meta.dirname, BUILD_ID, name), 'utf8')

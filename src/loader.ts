@@ -1,7 +1,7 @@
-// Loads the files of a build with V8's code cache, so that only the first run of a command compiles JavaScript.
-// module.enableCompileCache of Node 22 stores only functions compiled before a file runs; storing those called during
-// the first run too makes later starts a seventh faster. NODE_COMPILE_CACHE and NODE_DISABLE_COMPILE_CACHE work as in
-// Node.
+// Loads the files of a build with V8's code cache, so that only the first run of a command compiles
+// JavaScript. module.enableCompileCache of Node 22 stores only functions compiled before a file
+// runs; storing those called during the first run too makes later starts a seventh faster.
+// NODE_COMPILE_CACHE and NODE_DISABLE_COMPILE_CACHE work as in Node.
 import {existsSync, readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import type {Script} from 'node:vm'
@@ -13,10 +13,16 @@ const BUILD = join(__dirname, BUILD_ID)
 
 const KEEP_MS = 30 * 86_400_000
 
-/** A cache folder is valid for one build, Node version and architecture. Other folders must not be deleted. */
+/**
+ * A cache folder is valid for one build, Node version and architecture. Other folders must not be
+ * deleted.
+ */
 const FOLDER = /^v\d+\.\d+\.\d+\S*-\w+-[0-9a-f]{16}$/
 
-/** Contains a folder for each build and Node version. NODE_COMPILE_CACHE may also have files of other programs. */
+/**
+ * Contains a folder for each build and Node version. NODE_COMPILE_CACHE may also have files of
+ * other programs.
+ */
 function cacheRoot(): string {
   const {NODE_COMPILE_CACHE} = process.env
   return NODE_COMPILE_CACHE ? join(NODE_COMPILE_CACHE, 'nats') : ownCache('code')
@@ -32,8 +38,9 @@ const AFTER = '\n})'
 type Pack = Map<string, Buffer>
 
 /**
- * Format of the file: the entries, aligned to 8 bytes so that V8 needs no copy; their index as JSON; the size of the
- * index; and a checksum. V8 crashes on damaged data, so a file with a wrong checksum is ignored.
+ * Format of the file: the entries, aligned to 8 bytes so that V8 needs no copy; their index as
+ * JSON; the size of the index; and a checksum. V8 crashes on damaged data, so a file with a wrong
+ * checksum is ignored.
  */
 function readPack(read: () => Buffer, {crc32}: typeof import('node:zlib')): Pack {
   const pack: Pack = new Map()
@@ -51,12 +58,14 @@ function encodePack(pack: Pack, {crc32}: typeof import('node:zlib')): Buffer {
   const parts: Buffer[] = []
   const list: [name: string, at: number, size: number][] = []
   let at = 0
+
   for (const [name, data] of pack) {
     const padding = Buffer.alloc(-data.length & 7)
     parts.push(data, padding)
     list.push([name, at, data.length])
     at += data.length + padding.length
   }
+
   const text = Buffer.from(JSON.stringify(list), 'latin1')
   const size = Buffer.alloc(4)
   size.writeUInt32LE(text.length)
@@ -83,7 +92,9 @@ function removeUnused(root: string): void {
   for (const entry of existsSync(root) ? readdirSync(root, {withFileTypes: true}) : []) {
     if (!entry.isDirectory() || !FOLDER.test(entry.name)) continue
     const folder = join(root, entry.name)
-    if (Date.now() - statSync(folder).mtimeMs > KEEP_MS) rmSync(folder, {recursive: true, force: true})
+    if (Date.now() - statSync(folder).mtimeMs > KEEP_MS) {
+      rmSync(folder, {recursive: true, force: true})
+    }
   }
 }
 
@@ -123,7 +134,11 @@ function compileWith(file: string): Compile {
 let compile = compileAnew
 const loaded = new Map<string, {exports: unknown}>()
 
-/** Loads a file of the build, such as `chunks/abc.cjs`. @returns its exports */
+/**
+ * Loads a file of the build, such as `chunks/abc.cjs`.
+ *
+ * @returns its exports
+ */
 function loadFile(name: string): unknown {
   const known = loaded.get(name)
   if (known) return known.exports
@@ -142,9 +157,17 @@ function loadFile(name: string): unknown {
 /** Compiling these takes no longer than reading a code cache. */
 const SMALL = ['guide', 'help', 'help-json', 'old-form', 'plugins']
 
-/** Loads a bundled file such as `commands/context/add`. @returns its exports */
+/**
+ * Loads a bundled file such as `commands/context/add`.
+ *
+ * @returns its exports
+ */
 export function load(name: string): unknown {
-  if (!process.env.NODE_DISABLE_COMPILE_CACHE && !SMALL.includes(name) && !loaded.has(`${name}.cjs`)) {
+  if (
+    !process.env.NODE_DISABLE_COMPILE_CACHE &&
+    !SMALL.includes(name) &&
+    !loaded.has(`${name}.cjs`)
+  ) {
     const pack = name.replace('commands/', '').replaceAll('/', '.')
     compile = compileWith(join(cacheFolder(), pack))
   }

@@ -26,28 +26,39 @@ export async function start(): Promise<void> {
 }
 
 /**
- * Commands that `nats shell` runs in a separate process, because they need one to themselves: servers, benchmarks with
- * threads, and shells.
+ * Commands that `nats shell` runs in a separate process, because they need one to themselves:
+ * servers, benchmarks with threads, and shells.
  */
 const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
 
-/** Runs a command line. @param session the shell that runs the command, if any @returns the exit code */
+/**
+ * Runs a command line.
+ *
+ * @param session the shell that runs the command, if any
+ * @returns the exit code
+ */
 export async function main(argv: string[], session?: Session): Promise<number> {
   try {
     if (argv.length === 1 && argv[0] === '--version') return showVersion(argv)
     if (argv[0] === '__complete' || argv[0] === '--completion-bash') return await completeLine(argv)
+
     // Shell profiles use this form of the Go client.
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
     if (shell) return await main(['completion', shell])
+
     index ??= JSON.parse(readBuildFile('index.json')) as Index
     const request = interpret(argv, index)
     if ('id' in request) await warnOfHiddenPlugin(request.id)
+
     switch (request.kind) {
       case 'version':
         return showVersion(argv)
       case 'run': {
         if (session && SEPARATE.test(request.id)) return await session.runApart(argv)
-        const {default: command} = (await load(`commands/${request.id.replaceAll(':', '/')}`)) as {default: Command}
+
+        const {default: command} = (await load(`commands/${request.id.replaceAll(':', '/')}`)) as {
+          default: Command
+        }
         return await command.execute(request.id, request.argv, {
           commands: index.root,
           readFile: readBuildFile,
@@ -59,7 +70,11 @@ export async function main(argv: string[], session?: Session): Promise<number> {
       }
       case 'old bench': {
         const {translateOldForm} = (await load('old-form')) as OldForm
-        const {argv: line, notes} = translateOldForm(request.leading, request.argv, index.globalFlags)
+        const {argv: line, notes} = translateOldForm(
+          request.leading,
+          request.argv,
+          index.globalFlags,
+        )
         for (const note of notes) writeError(`nats: ${note}\n`)
         return main(line)
       }
@@ -85,25 +100,33 @@ export async function main(argv: string[], session?: Session): Promise<number> {
       }
       default: {
         const {renderHelp} = (await load('help')) as Help
-        const plugins = request.id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
+        const plugins = request.id
+          ? []
+          : ((await load('plugins')) as Plugins).listPlugins(index.root)
+
         const text = await renderHelp(request.id, index, readBuildFile, plugins)
         if (request.kind === 'incomplete') writeError(text)
         else write(text)
+
         flush()
         return request.kind === 'incomplete' ? ExitCode.Usage : ExitCode.Done
       }
     }
   } catch (error) {
     if (error instanceof OutputClosed) return ExitCode.Done
+
     const described = describeError(error)
     try {
-      if (error instanceof UnknownCommand) described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
+      if (error instanceof UnknownCommand) {
+        described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
+      }
       const {printError} = await import('./lib/output/stdout.ts')
       await printError(described)
     } catch {
       // For example when too many files are open.
       writeError(`nats: error: ${described.message}\n`)
     }
+
     return described.exitCode
   }
 }

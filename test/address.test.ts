@@ -13,7 +13,9 @@ const hasPlaceholder = (path: string) => PLACEHOLDER.test(readFileSync(path, 'ut
 const isPublic = !hasPlaceholder(join(ROOT, 'package.json'))
 
 function listFiles(folder: string): string[] {
-  const paths = readdirSync(folder, {recursive: true, encoding: 'utf8'}).map((name) => join(folder, name))
+  const paths = readdirSync(folder, {recursive: true, encoding: 'utf8'}).map((name) =>
+    join(folder, name),
+  )
   return paths.filter((path) => statSync(path).isFile())
 }
 
@@ -27,18 +29,24 @@ test('help, messages, man pages and other pages do not contain the placeholder f
 
 test('only the section about releases contains the placeholder', () => {
   const sections = readFileSync(INSTALL_PAGE, 'utf8').split(/^(?=## )/m)
-  const headings = sections.filter((section) => PLACEHOLDER.test(section)).map((section) => section.split('\n')[0])
+  const headings = sections
+    .filter((section) => PLACEHOLDER.test(section))
+    .map((section) => section.split('\n')[0])
   expect(headings).toEqual(isPublic ? [] : ['## From a release'])
 })
 
-test.skipIf(isPublic)('install.sh names another way to install while there are no releases', async () => {
-  // This curl keeps the test off the network.
-  const folder = temporaryFolder()
-  writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 1\n', {mode: 0o755})
-  const env = {PATH: `${folder}:${process.env.PATH}`}
-  expect(await startProgram('sh', [join(ROOT, 'install.sh')], {env}).whole()).toMatchObject({
-    code: 1,
-    stdout: '',
-    stderr: 'install.sh: there are no public releases yet. In a clone, run: npm ci && npm run install:executable\n',
-  })
-})
+test.skipIf(isPublic)(
+  'install.sh names another way to install while there are no releases',
+  async () => {
+    // This curl keeps the test off the network.
+    const folder = temporaryFolder()
+    writeFileSync(join(folder, 'curl'), '#!/bin/sh\nexit 1\n', {mode: 0o755})
+    const env = {PATH: `${folder}:${process.env.PATH}`}
+    expect(await startProgram('sh', [join(ROOT, 'install.sh')], {env}).whole()).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr:
+        'install.sh: there are no public releases yet. In a clone, run: npm ci && npm run install:executable\n',
+    })
+  },
+)

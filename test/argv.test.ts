@@ -70,12 +70,19 @@ describe('the old form of bench', () => {
     expect(read('bench')).toEqual({kind: 'incomplete', id: 'bench'})
     expect(read('bench --help')).toEqual({kind: 'help', id: 'bench'})
     expect(read('bench orders --pub 4 --help')).toEqual({kind: 'help', id: 'bench'})
-    expect(read('bench pub orders --pub 4')).toEqual({kind: 'run', id: 'bench:pub', argv: ['orders', '--pub', '4']})
+    expect(read('bench pub orders --pub 4')).toEqual({
+      kind: 'run',
+      id: 'bench:pub',
+      argv: ['orders', '--pub', '4'],
+    })
     expect(() => read('context orders --pub 4')).toThrow('unknown command "context orders"')
     expect(() => read('bench orders -- --pub')).toThrow('unknown command "bench orders"')
+
     // The rest of a user name must not be printed as the subject.
     expect(() => read('bench --user my name --pub 1')).toThrow('unknown command after the flags')
-    expect(() => read('bench --server nats://u:my pass@h --pub 1')).toThrow('unknown command after the flags')
+    expect(() => read('bench --server nats://u:my pass@h --pub 1')).toThrow(
+      'unknown command after the flags',
+    )
   })
 })
 
@@ -128,7 +135,9 @@ describe('a first word that is no command may be a plugin', () => {
     ['-s url --trace hello --help', ['-s', 'url', '--trace'], ['hello', '--help']],
     ['help hello', [], ['hello', '--help']],
     ['--user u hello -- pub', ['--user', 'u'], ['hello', '--', 'pub']],
-  ])('%s', (line, leading, argv) => expect(read(line)).toMatchObject({kind: 'plugin', leading, argv}))
+  ])('%s', (line, leading, argv) =>
+    expect(read(line)).toMatchObject({kind: 'plugin', leading, argv}),
+  )
 })
 
 describe('mistakes', () => {

@@ -26,12 +26,15 @@ const execute = promisify(execFile)
 function project() {
   const root = copyProject()
   const current = basename(dirname(realpathSync(join(ROOT, 'dist', 'commands'))))
-  for (const name of ['dist/main.cjs', 'dist/commands', `dist/${current}`])
+  for (const name of ['dist/main.cjs', 'dist/commands', `dist/${current}`]) {
     cpSync(join(ROOT, name), join(root, name), {recursive: true, verbatimSymlinks: true})
+  }
+
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
   const dist = join(root, 'dist')
   const bin = join(root, 'bin', 'nats.js')
   let changes = 0
+
   return {
     root,
     dist,
@@ -40,7 +43,10 @@ function project() {
     /** Changes a module that all commands use. */
     change() {
       const file = join(root, 'src/lib/base/units.ts')
-      writeFileSync(file, `${readFileSync(file, 'utf8')}\nif (process.env.NEVER) console.log(${++changes})\n`)
+      writeFileSync(
+        file,
+        `${readFileSync(file, 'utf8')}\nif (process.env.NEVER) console.log(${++changes})\n`,
+      )
     },
     builds: () => readdirSync(dist).filter((name) => /^[0-9a-f]{16}$/.test(name)),
   }
@@ -54,7 +60,12 @@ describe('a build', {timeout: 900_000}, () => {
     const {ino} = statSync(dist)
     const server = await startServer()
     const running = server.nats.start('sub news --raw --count 1', {bin, timeout: 120_000})
-    const waiting = server.nats.start('pub news --send-on newline', {bin, stdin: '\n', timeout: 120_000})
+
+    const waiting = server.nats.start('pub news --send-on newline', {
+      bin,
+      stdin: '\n',
+      timeout: 120_000,
+    })
     await waiting.waitFor('stderr', /Reading payload/)
 
     change()
@@ -62,10 +73,12 @@ describe('a build', {timeout: 900_000}, () => {
     const built = build().finally(() => {
       building = false
     })
+
     while (building) {
       expect(await nats('context ls', {bin})).toMatchObject({code: 0, stderr: ''})
       await new Promise((resolve) => setTimeout(resolve, 500))
     }
+
     await built
     expect(statSync(dist).ino).toBe(ino)
     expect(builds()).toHaveLength(2)
@@ -83,7 +96,9 @@ describe('a build', {timeout: 900_000}, () => {
     const files = pack(['--dry-run', '--ignore-scripts'], root).files.map(({path}) => path)
     const packed = files.filter((path) => !path.startsWith('man/'))
     const current = builds().find((name) => name !== first)
-    expect([...new Set(packed.map((path) => path.split('/').slice(0, 2).join('/')))].sort()).toEqual(
+    expect(
+      [...new Set(packed.map((path) => path.split('/').slice(0, 2).join('/')))].sort(),
+    ).toEqual(
       [
         'bin/nats.js',
         'bin/package.json',

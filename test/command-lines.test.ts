@@ -11,15 +11,23 @@ const PAGES = [
   'README.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
-  ...readdirSync(join(ROOT, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
+  ...readdirSync(join(ROOT, 'docs')).flatMap((name) =>
+    name.endsWith('.md') ? [`docs/${name}`] : [],
+  ),
 ]
 
 /** The command lines in a text: between backticks, or after a colon. */
 const spansIn = (text: string) =>
-  [...text.matchAll(/`([^`\n]*\bnats [^`\n]*)`|: (nats [^`'",;\n]*)/g)].map(([, span, end]) => (span ?? end)!)
+  [...text.matchAll(/`([^`\n]*\bnats [^`\n]*)`|: (nats [^`'",;\n]*)/g)].map(
+    ([, span, end]) => (span ?? end)!,
+  )
 
-/** Faults that are intended: placeholders such as `nats COMMAND --help`, example plugins, and internal commands. */
-const EXPECTED = /unknown command "(.* )?([A-Z]|hello|__complete)|has no flag --X|unknown flag '--completion-bash'/
+/**
+ * Faults that are intended: placeholders such as `nats COMMAND --help`, example plugins, and
+ * internal commands.
+ */
+const EXPECTED =
+  /unknown command "(.* )?([A-Z]|hello|__complete)|has no flag --X|unknown flag '--completion-bash'/
 /** Looks like a command, but is the description of a stream. */
 const NO_COMMAND = 'nats bench stream'
 
@@ -49,7 +57,9 @@ test.each([
 test('the pages contain only commands, flags and values that exist', () => {
   const lines = PAGES.flatMap((place) => {
     const text = read(place)
-    const blocks = [...text.matchAll(/^```\w*\n(.*?)^```|^(?: {4}.*\n)+/gms)].flatMap(([block]) => block.split('\n'))
+    const blocks = [...text.matchAll(/^```\w*\n(.*?)^```|^(?: {4}.*\n)+/gms)].flatMap(([block]) =>
+      block.split('\n'),
+    )
     // A comment can follow a command after some spaces.
     const commands = blocks.map((line) => line.trim().replace(/ {3}.*/, ''))
     return [...commands, ...spansIn(text)].map((line) => ({place, line}))
@@ -60,9 +70,13 @@ test('the pages contain only commands, flags and values that exist', () => {
 
 test('blocks of commands can be pasted: only those that also show output have prompts', () => {
   const blocks = PAGES.flatMap((name) =>
-    [...read(name).matchAll(/^```\w*\n(.*?)^```|(?:^ {4}.*\n)+/gms)].map(([block, inner]) => (inner ?? block).trim()),
+    [...read(name).matchAll(/^```\w*\n(.*?)^```|(?:^ {4}.*\n)+/gms)].map(([block, inner]) =>
+      (inner ?? block).trim(),
+    ),
   )
-  expect(blocks.filter((block) => block.split('\n').every((line) => /^\s*\$ /.test(line)))).toEqual([])
+  expect(blocks.filter((block) => block.split('\n').every((line) => /^\s*\$ /.test(line)))).toEqual(
+    [],
+  )
 })
 
 test('help texts contain only commands, flags and values that exist', () => {
@@ -75,15 +89,19 @@ test('help texts contain only commands, flags and values that exist', () => {
 })
 
 test('hints and comments in the source contain only commands, flags and values that exist', () => {
-  const files = readdirSync(join(ROOT, 'src'), {recursive: true, encoding: 'utf8'}).filter((name) => /\.ts$/.test(name))
+  const files = readdirSync(join(ROOT, 'src'), {recursive: true, encoding: 'utf8'}).filter((name) =>
+    /\.ts$/.test(name),
+  )
   const lines = files.flatMap((name) => {
-    // Replaces expressions in templates such as `nats server run${port}` and `nats stream info ${name}`.
+    // Replaces expressions in templates such as `nats server run${port}` and
+    // `nats stream info ${name}`.
     const text = read(join('src', name))
       .replaceAll('\\`', '`')
       .replace(/(?<=\w)\$\{[^}]*\}/g, '')
       .replace(/\$\{[^}]*\}/g, 'X')
     return spansIn(text).flatMap((line) => (line.startsWith('nats ') ? [{place: name, line}] : []))
   })
+
   // A sentence can continue after a command.
   expect(faultsIn(lines).filter((fault) => !/ has \d arguments$/.test(fault))).toEqual([])
 })

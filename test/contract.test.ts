@@ -11,7 +11,13 @@ import {
   readBuildFile,
   typed,
 } from './support/program/build.ts'
-import {type CommandClass, commandClasses, commandWith, parseWith, requiredArgs} from './support/program/classes.ts'
+import {
+  type CommandClass,
+  commandClasses,
+  commandWith,
+  parseWith,
+  requiredArgs,
+} from './support/program/classes.ts'
 import {flagReads} from './support/program/flag-reads.ts'
 import {nats} from './support/run/cli.ts'
 import {splitWords} from './support/run/shell-words.ts'
@@ -24,10 +30,14 @@ test('help lists defaults that are not parser defaults', () => {
   expect(flags('stream:add').storage).toMatchObject({default: 'file'})
 })
 
-/** Returns the commands for which `find` reports a problem. Empty values mean that there is none. */
+/**
+ * Returns the commands for which `find` reports a problem. Empty values mean that there is none.
+ */
 function wrong(find: (command: Command) => unknown): Record<string, unknown> {
   const found = commands.map((command) => [typed(command), find(command)] as const)
-  return Object.fromEntries(found.filter(([, problem]) => (Array.isArray(problem) ? problem.length > 0 : problem)))
+  return Object.fromEntries(
+    found.filter(([, problem]) => (Array.isArray(problem) ? problem.length > 0 : problem)),
+  )
 }
 
 test('every command has a summary of one line', () => {
@@ -35,10 +45,24 @@ test('every command has a summary of one line', () => {
 })
 
 test('flags with secrets are recognized, so that their values are not saved or shown', () => {
-  const all = [...Object.values(globalFlags), ...commands.flatMap(({flags}) => Object.values(flags))]
-  const secret = all.filter(({helpValue}) => /^(PASSWORD|PASSPHRASE|TOKEN|SECRET|SEED|JWT)$/.test(helpValue ?? ''))
-  expect([...new Set(secret.map(({name}) => name))].sort()).toEqual(['jwt', 'pass', 'password', 'seed', 'token'])
-  expect(secret.filter(({name}) => !isSecretName(name) || !hasSecret(`nats x --${name} y`))).toEqual([])
+  const all = [
+    ...Object.values(globalFlags),
+    ...commands.flatMap(({flags}) => Object.values(flags)),
+  ]
+  const secret = all.filter(({helpValue}) =>
+    /^(PASSWORD|PASSPHRASE|TOKEN|SECRET|SEED|JWT)$/.test(helpValue ?? ''),
+  )
+
+  expect([...new Set(secret.map(({name}) => name))].sort()).toEqual([
+    'jwt',
+    'pass',
+    'password',
+    'seed',
+    'token',
+  ])
+  expect(
+    secret.filter(({name}) => !isSecretName(name) || !hasSecret(`nats x --${name} y`)),
+  ).toEqual([])
 })
 
 test('every argument and flag has a description', () => {
@@ -89,7 +113,11 @@ test('no two flags of a command, including the global ones, share a name or lett
   expect(
     wrong(({flags}) => {
       const all = [...Object.values(globalFlags), ...Object.values(flags)]
-      const names = all.flatMap(({name, char, aliases = []}) => [name, ...aliases, ...(char ? [`-${char}`] : [])])
+      const names = all.flatMap(({name, char, aliases = []}) => [
+        name,
+        ...aliases,
+        ...(char ? [`-${char}`] : []),
+      ])
       return names.filter((name, i) => names.indexOf(name) !== i)
     }),
   ).toEqual({})
@@ -118,9 +146,13 @@ test('every command refuses an unknown flag before it does anything', async () =
       return [name, `${error.message} (${command.exitCodeOf(error)})`]
     }),
   )
+
   // For monitoring, 2 is an alert and 3 means unknown.
   const codeOf = (name: string) => (name.startsWith('server check ') ? 3 : 2)
-  const refusals = commandClasses.map(([name]) => [name, `unknown flag '--no-such-flag' (${codeOf(name)})`])
+  const refusals = commandClasses.map(([name]) => [
+    name,
+    `unknown flag '--no-such-flag' (${codeOf(name)})`,
+  ])
   expect(Object.fromEntries(results)).toEqual(Object.fromEntries(refusals))
 })
 
@@ -130,10 +162,15 @@ test('help and usage errors need no server, and have the right exit codes', asyn
   for (const [line, code] of [
     ['stream add', 2],
     ['server check stream', 3],
-  ] as const)
+  ] as const) {
     expect(
-      await offline.fails(`${line} --no-such-flag`, code, "nats: error: unknown flag '--no-such-flag'"),
+      await offline.fails(
+        `${line} --no-such-flag`,
+        code,
+        "nats: error: unknown flag '--no-such-flag'",
+      ),
     ).toMatchObject({stdout: ''})
+  }
 })
 
 describe('what users guess from similar commands', () => {
@@ -164,19 +201,26 @@ describe('what users guess from similar commands', () => {
     'completion',
     'plugins register',
   ]
+
   /** These ask, and --force also overrides a refusal. */
   const WITH_REFUSAL = ['context rm', 'stream cluster peer-remove']
 
-  test.each(['-y', '--yes'])('%s skips every question that --force skips, and overrides no refusal', async (yes) => {
-    expect(withFlag('force').length).toBeGreaterThan(50)
-    for (const [name, Class] of withFlag('force')) {
-      const parsed = await parse(Class, yes)
-      if (WITHOUT_QUESTION.includes(name)) expect(parsed, name).toBe(`unknown flag '${yes}'`)
-      else if (WITH_REFUSAL.includes(name))
-        expect(parsed, name).toEqual({...((await parse(Class)) as object), yes: true})
-      else expect(parsed, name).toMatchObject({force: true})
-    }
-  })
+  test.each(['-y', '--yes'])(
+    '%s skips every question that --force skips, and overrides no refusal',
+    async (yes) => {
+      expect(withFlag('force').length).toBeGreaterThan(50)
+      for (const [name, Class] of withFlag('force')) {
+        const parsed = await parse(Class, yes)
+        if (WITHOUT_QUESTION.includes(name)) {
+          expect(parsed, name).toBe(`unknown flag '${yes}'`)
+        } else if (WITH_REFUSAL.includes(name)) {
+          expect(parsed, name).toEqual({...((await parse(Class)) as object), yes: true})
+        } else {
+          expect(parsed, name).toMatchObject({force: true})
+        }
+      }
+    },
+  )
 
   test.each([
     ['since', 'from', '2h'],
@@ -194,22 +238,32 @@ describe('what users guess from similar commands', () => {
     }
   })
 
-  test.each([[['rm', 'del', 'delete', 'remove']], [['ls', 'list']]])('%j are the same command', (names) => {
-    expect(
-      wrong(({id, aliases}) => {
-        if (![id, ...aliases].some((name) => names.includes(name.split(':').at(-1) ?? ''))) return false
-        const topic = id.split(':').slice(0, -1)
-        return names.filter((name) => {
-          const request = interpret([...topic, name], index)
-          return request.kind !== 'run' || request.id !== id
-        })
-      }),
-    ).toEqual({})
-  })
+  test.each([[['rm', 'del', 'delete', 'remove']], [['ls', 'list']]])(
+    '%j are the same command',
+    (names) => {
+      expect(
+        wrong(({id, aliases}) => {
+          if (![id, ...aliases].some((name) => names.includes(name.split(':').at(-1) ?? ''))) {
+            return false
+          }
+
+          const topic = id.split(':').slice(0, -1)
+          return names.filter((name) => {
+            const request = interpret([...topic, name], index)
+            return request.kind !== 'run' || request.id !== id
+          })
+        }),
+      ).toEqual({})
+    },
+  )
 
   test('every report has --csv, and --watch unless it is about a single moment', () => {
     const isReport = ({id}: Command) => id.split(':').includes('report')
-    expect(wrong((command) => isReport(command) && ['csv', 'watch'].filter((flag) => !command.flags[flag]))).toEqual({
+    expect(
+      wrong(
+        (command) => isReport(command) && ['csv', 'watch'].filter((flag) => !command.flags[flag]),
+      ),
+    ).toEqual({
       'server report downgrade': ['watch'],
     })
   })

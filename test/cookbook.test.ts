@@ -10,10 +10,14 @@ import {startServer} from './support/servers/server.ts'
 import {installedServer} from './support/servers/versions.ts'
 
 test('the recipes of docs/cookbook.md work in their order', async () => {
-  const [prod, other] = await Promise.all([startServer({jetstream: true}), startServer({jetstream: true})])
+  const [prod, other] = await Promise.all([
+    startServer({jetstream: true}),
+    startServer({jetstream: true}),
+  ])
   const home = temporaryFolder()
   await nats(['context', 'add', 'prod', '--server', prod.url], {home})
   await nats(['context', 'add', 'new', '--server', other.url], {home})
+
   await prod.nats.each([
     'stream add ORDERS --subjects orders.> --defaults',
     'pub orders.new hello --count 3 --jetstream -q',
@@ -22,10 +26,12 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
     'kv add CONFIG',
     'kv put CONFIG theme dark',
   ])
+
   const page = readFileSync(join(ROOT, 'docs', 'cookbook.md'), 'utf8')
   const [, settings] = /`settings\.yaml`.*?```yaml\n(.*?)```/s.exec(page)!
   writeFileSync(join(home, 'settings.yaml'), settings!)
   const recipes = readCodeBlocks(page).flat()
+
   // Reject the messages, as soon as the stream for dead letters exists.
   const fail = `nats consumer next ORDERS BILLING --count 3 --nak --context prod
     nats consumer next ORDERS BILLING --timeout 300ms --context prod; nats stream cat DEAD_LETTERS --follow --limit 3 --context prod`
@@ -34,6 +40,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
     if (line.includes('dead-letters setup')) return [line, fail]
     return line.includes('stream add SALES') ? [line, copied] : [line]
   })
+
   const output = await typeInto(lines, {
     home,
     cwd: home,
@@ -45,6 +52,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
 
   const messages = async (server: typeof prod, stream: string) =>
     (await server.nats.json(`stream info ${stream}`)).state.messages
+
   // Three copied, and three replayed twice.
   expect(await messages(other, 'ORDERS')).toBe(9)
   expect(await messages(other, 'COPY')).toBe(3)
@@ -53,6 +61,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
   expect(output).toContain('tests use nats://')
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')
+
   const shown = readExamples(page).flatMap((example) => example.shown)
   expect(findMissingLines(shown, output)).toEqual([])
 })

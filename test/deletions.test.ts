@@ -3,14 +3,19 @@ import {temporaryFolder} from './support/lifetime.ts'
 import {commands, typed} from './support/program/build.ts'
 import {startSystem} from './support/servers/system.ts'
 
-// Every command that deletes something reports exactly what it deleted, because a script may have passed an empty
-// variable. With --dry-run, it reports the same numbers without asking or changing anything.
+// Every command that deletes something reports exactly what it deleted, because a script may have
+// passed an empty variable. With --dry-run, it reports the same numbers without asking or changing
+// anything.
 
 const system = await startSystem({config: (name) => `server_name: ${name}`})
 const home = temporaryFolder()
-const run = (line: string) => (line.startsWith('server ') ? system.nats(line, {home}) : system.app(line, {home}))
+const run = (line: string) =>
+  line.startsWith('server ') ? system.nats(line, {home}) : system.app(line, {home})
 
-/** Command lines and their reports, and the report of --dry-run if it differs in more than the first word. */
+/**
+ * Command lines and their reports, and the report of --dry-run if it differs in more than the first
+ * word.
+ */
 const DELETIONS: [line: string, report: string, preview?: string][] = [
   ['stream rmm ORDERS 1', 'Deleted message 1 of Stream ORDERS'],
   ['stream purge ORDERS --subject orders.a', 'Purged 2 messages from ORDERS'],
@@ -19,11 +24,19 @@ const DELETIONS: [line: string, report: string, preview?: string][] = [
   ['stream purge ORDERS --seq 9', 'Purged 2 messages from ORDERS'],
   ['stream purge ORDERS --keep 1', 'Purged 2 messages from ORDERS'],
   ['consumer rm ORDERS WORKER', 'Deleted Consumer ORDERS > WORKER'],
-  ['consumer rm ORDERS "C?"', 'Deleted Consumer ORDERS > C2', 'delete 2 consumers of Stream ORDERS'],
+  [
+    'consumer rm ORDERS "C?"',
+    'Deleted Consumer ORDERS > C2',
+    'delete 2 consumers of Stream ORDERS',
+  ],
   ['dead-letters drop --all', 'Deleted 1 dead letter'],
   ['stream rm EVENTS', 'Deleted Stream EVENTS with 2 messages ('],
   ['stream purge "TEST_*"', 'Purged 3 messages from TEST_1', 'purge 3 messages from 2 streams'],
-  ['stream rm "TEST_*"', 'Deleted Stream TEST_2 with 0 messages (', 'delete 2 streams with 0 messages ('],
+  [
+    'stream rm "TEST_*"',
+    'Deleted Stream TEST_2 with 0 messages (',
+    'delete 2 streams with 0 messages (',
+  ],
   ['kv edit SHORT --history 1', 'deletes 2 messages'],
   ['kv del CONFIG a', 'Deleted key CONFIG > a'],
   ['kv purge CONFIG b', 'Purged key CONFIG > b and its history'],
@@ -105,20 +118,28 @@ beforeAll(async () => {
     'auth account add BUYER --defaults',
     'auth account imports add prices "prices.>" BUYER --source APP',
   ]
+
   const prepared = await system.app.each(lines, {home})
-  const failed = prepared.flatMap(({code, stderr}, i) => (code === 0 ? [] : [`${lines[i]}: ${stderr}`]))
+  const failed = prepared.flatMap(({code, stderr}, i) =>
+    code === 0 ? [] : [`${lines[i]}: ${stderr}`],
+  )
   expect(failed).toEqual([])
 })
 
 // The numbers of the second run show that the first one changed nothing.
-test.each(DELETIONS)('%s reports "%s", and --dry-run the same before', async (line, report, preview) => {
-  const planned = await run(`${line} --dry-run`)
-  expect(planned).toMatchObject({code: 10, stderr: '', stdout: expect.stringMatching(/^Would /m)})
-  expect(planned.stdout).toContain(preview ?? report.slice(report.indexOf(' ')))
-  const {stdout, stderr, code} = await run(line.includes(' mappings rm ') ? line : `${line} --force`)
-  expect(stdout + stderr).toContain(report)
-  expect(code).toBe(0)
-})
+test.each(DELETIONS)(
+  '%s reports "%s", and --dry-run the same before',
+  async (line, report, preview) => {
+    const planned = await run(`${line} --dry-run`)
+    expect(planned).toMatchObject({code: 10, stderr: '', stdout: expect.stringMatching(/^Would /m)})
+    expect(planned.stdout).toContain(preview ?? report.slice(report.indexOf(' ')))
+    const {stdout, stderr, code} = await run(
+      line.includes(' mappings rm ') ? line : `${line} --force`,
+    )
+    expect(stdout + stderr).toContain(report)
+    expect(code).toBe(0)
+  },
+)
 
 test('--dry-run of the commands for servers changes nothing', async () => {
   const state = async () => {
@@ -126,12 +147,14 @@ test('--dry-run of the commands for servers changes nothing', async () => {
     const replicas = cluster.replicas.map(({name}: {name: string}) => name)
     return {servers: [cluster.leader, ...replicas].sort(), messages: state.messages}
   }
+
   const before = await state()
   expect(before).toEqual({servers: ['N1', 'N2', 'N3'], messages: 1})
   for (const [line, preview] of ONLY_PREVIEWED) {
     const {stdout, code} = await run(`${line} --dry-run`)
     expect({line, stdout, code}).toEqual({line, stdout: expect.stringContaining(preview), code: 10})
   }
+
   expect(await state()).toEqual(before)
 })
 
@@ -140,5 +163,7 @@ test('this file covers every command that deletes something and has --dry-run', 
     .filter(({impact, flags}) => impact === 'deletes' && 'dry-run' in flags)
     .map((command) => typed(command))
   const tested = [...DELETIONS, ...ONLY_PREVIEWED].map(([line]) => line)
-  expect(deleting.filter((name) => !tested.some((line) => line.startsWith(`${name} `)))).toEqual(TESTED_ELSEWHERE)
+  expect(deleting.filter((name) => !tested.some((line) => line.startsWith(`${name} `)))).toEqual(
+    TESTED_ELSEWHERE,
+  )
 })

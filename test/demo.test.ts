@@ -10,7 +10,10 @@ import {installedServer} from './support/servers/versions.ts'
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo.mjs')}'`
 
 /** The demo and its servers create their files in TMPDIR, and remove them when they end. */
-const environment = async (folder: string) => ({TMPDIR: folder, NATS_SERVER_BIN: (await installedServer('newest'))!})
+const environment = async (folder: string) => ({
+  TMPDIR: folder,
+  NATS_SERVER_BIN: (await installedServer('newest'))!,
+})
 
 test('each step of the demo fits on the screen, and it ends in a shell with traffic', async () => {
   const folder = temporaryFolder()
@@ -26,6 +29,7 @@ test('each step of the demo fits on the screen, and it ends in a shell with traf
     /order 3: billed.*All is well/s,
     /msgs\/sec.*P99/s,
   ]
+
   for (const [i, result] of results.entries()) {
     await demo.waitFor('stdout', new RegExp(`${i + 1}/6 .*Press any key`, 's'))
     // The title is still in the first line.

@@ -5,7 +5,8 @@ import {pass, type Text} from '../src/lib/output/sanitize.ts'
 import {index} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 
-const plain = (text: Text) => [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
+const plain = (text: Text) =>
+  [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
 
 test('a guide keeps headings, lists, code and tables readable without markup', async () => {
   const page = `# Title

@@ -11,7 +11,10 @@ const program: Program = await nats.json('help')
 const find = (name: string) => program.commands.find((command) => command.name === name)!
 
 test('describes every command, with its examples as typed', () => {
-  expect(program).toMatchObject({format: 'nats-help/1', version: expect.stringMatching(/^\d+\.\d+\.\d+$/)})
+  expect(program).toMatchObject({
+    format: 'nats-help/1',
+    version: expect.stringMatching(/^\d+\.\d+\.\d+$/),
+  })
   expect(program.commands.map(({name, examples}) => [name, examples])).toEqual(
     listedCommands.map((command) => [typed(command), listExamples(command)]),
   )
@@ -27,19 +30,23 @@ const declared = (flags: object) =>
       const switches = {negatable: allowNo || undefined, repeatable: multiple || undefined}
       return {name, char, aliases, type, values: options, description: summary, ...switches}
     })
-const withoutDefaults = (flags: FlagHelp[]) => flags.map(({value, default: _, env, impact, ...flag}) => flag)
+const withoutDefaults = (flags: FlagHelp[]) =>
+  flags.map(({value, default: _, env, impact, ...flag}) => flag)
 
 test('describes flags and arguments as oclif parses them', async () => {
   const {json, ...connection} = globalFlags
   expect(withoutDefaults(program.flags)).toEqual(declared(connection))
+
   const classes = new Map(commandClasses)
   for (const {name, flags, arguments: args} of program.commands) {
     const Class = classes.get(name)!
     expect(withoutDefaults(flags), name).toEqual(declared({json, ...Class.flags}))
-    const wanted = Object.entries(Class.args ?? {}).map(([arg, {required, options, multiple, description}]) => {
-      const switches = {required: required || undefined, repeatable: multiple || undefined}
-      return {name: arg, values: options, description, ...switches}
-    })
+    const wanted = Object.entries(Class.args ?? {}).map(
+      ([arg, {required, options, multiple, description}]) => {
+        const switches = {required: required || undefined, repeatable: multiple || undefined}
+        return {name: arg, values: options, description, ...switches}
+      },
+    )
     expect(args.map(({default: _, ...arg}) => arg)).toEqual(wanted)
   }
 })
@@ -52,10 +59,16 @@ test('describes arguments, values, defaults, variables and aliases', () => {
   expect(find('rtt').arguments).toMatchObject([{name: 'iterations', default: '5'}])
   expect(find('stream rm').aliases).toEqual(['stream delete', 'stream del'])
   expect(find('context ls').aliases).toEqual(['context list', 'context l'])
+
   const flags = [...program.flags, ...find('stream add').flags, ...find('server run').flags]
   expect(flags).toEqual(
     expect.arrayContaining([
-      expect.objectContaining({name: 'timeout', value: 'DURATION', default: '5s', env: 'NATS_TIMEOUT'}),
+      expect.objectContaining({
+        name: 'timeout',
+        value: 'DURATION',
+        default: '5s',
+        env: 'NATS_TIMEOUT',
+      }),
       expect.objectContaining({name: 'ack', negatable: true, default: 'true'}),
       expect.objectContaining({name: 'install', env: 'NATS_SERVER_INSTALL'}),
     ]),
@@ -64,20 +77,31 @@ test('describes arguments, values, defaults, variables and aliases', () => {
 
 test('shows the JSON that a command prints, with an example', () => {
   expect(find('kv put').output).toEqual([
-    {command: 'nats kv put CONFIG app.theme dark --json', shape: {bucket: 'string', key: 'string', revision: 'number'}},
+    {
+      command: 'nats kv put CONFIG app.theme dark --json',
+      shape: {bucket: 'string', key: 'string', revision: 'number'},
+    },
   ])
   expect(find('stream cat').output).toMatchObject([{lines: true, shape: {subject: 'string'}}])
+
   // Optional members are listed too.
-  expect(find('stream info').output).toMatchObject([{shape: {config: {mirror: {name: 'string'}, placement: {}}}}])
+  expect(find('stream info').output).toMatchObject([
+    {shape: {config: {mirror: {name: 'string'}, placement: {}}}},
+  ])
 })
 
 test('has the exit codes of docs/output.md', () => {
   const meanings = [...new Set(program.exit_codes.map(({meaning}) => meaning))]
   const rows = meanings.map((meaning) => {
-    const codes = program.exit_codes.filter((code) => code.meaning === meaning).map(({code}) => code)
+    const codes = program.exit_codes
+      .filter((code) => code.meaning === meaning)
+      .map(({code}) => code)
     return [codes.join(', '), meaning]
   })
-  const [, table = ''] = readFileSync(join(ROOT, 'docs/output.md'), 'utf8').split(/^\| code .*\n.*\n/m)
+
+  const [, table = ''] = readFileSync(join(ROOT, 'docs/output.md'), 'utf8').split(
+    /^\| code .*\n.*\n/m,
+  )
   const found = [...table.split('\n\n')[0]!.matchAll(/^\| (.*?) *\| (.*?) *\|$/gm)]
   expect(found.map(([, codes, meaning]) => [codes, meaning])).toEqual(rows)
 })
@@ -93,8 +117,10 @@ test('describes a topic or a command', async () => {
     'stream create ORDERS --help -j',
     'help consumer sub --json',
   ])
+
   const part = ({stdout}: {stdout: string}): Program => JSON.parse(stdout)
-  const within = (name: string) => program.commands.filter((command) => command.name.startsWith(`${name} `))
+  const within = (name: string) =>
+    program.commands.filter((command) => command.name.startsWith(`${name} `))
   expect(part(stream!)).toEqual({
     ...program,
     topics: program.topics.filter(({name}) => /^stream\b/.test(name)),

@@ -14,13 +14,20 @@ import {nats} from './support/run/cli.ts'
 import {type Client, connectTo} from './support/servers/client.ts'
 import {startServer} from './support/servers/server.ts'
 
-// Text from other users and servers must not control the terminal. Here it appears in every possible place.
+// Text from other users and servers must not control the terminal. Here it appears in every
+// possible place.
 
 /** Hostile characters that names may contain: C1 controls and direction marks. */
 const SLY = 'pwned\u009b31m\u202e\u2066\u200f'
-/** Hostile text for all other places: a window title, clearing the screen, backspace, DEL, a line separator. */
+/**
+ * Hostile text for all other places: a window title, clearing the screen, backspace, DEL, a line
+ * separator.
+ */
 const EVIL = `${SLY}\u001b]0;x\u0007\u001b[2J\u0008\u007f\u2028`
-/** These characters must not reach the terminal, except in our own escape sequences, which are removed first. */
+/**
+ * These characters must not reach the terminal, except in our own escape sequences, which are
+ * removed first.
+ */
 const OBEYED = /[\0-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/
 
 const STREAM = `S${SLY}`
@@ -38,38 +45,90 @@ beforeAll(async () => {
   client = await connectTo(url)
   const about = {description: EVIL, metadata: {[EVIL]: EVIL}}
   await client.createStream(STREAM, {subjects: ['s.*'], storage: 'memory', ...about})
+
   for (const name of [CONSUMER, `D${SLY}`]) {
-    const config = {durable_name: name, ack_policy: 'explicit', filter_subject: `s.${SLY}`, ...about}
+    const config = {
+      durable_name: name,
+      ack_policy: 'explicit',
+      filter_subject: `s.${SLY}`,
+      ...about,
+    }
     await client.api(`CONSUMER.CREATE.${STREAM}.${name}.s.${SLY}`, {stream_name: STREAM, config})
   }
+
   const evilHeaders = headers()
   evilHeaders.append('H', EVIL)
-  for (let i = 0; i < 3; i++) await client.nc.request(`s.${SLY}`, EVIL, {timeout: 100_000, headers: evilHeaders})
+  for (let i = 0; i < 3; i++) {
+    await client.nc.request(`s.${SLY}`, EVIL, {timeout: 100_000, headers: evilHeaders})
+  }
 
   const gaveUp = '$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED'
   await client.createStream(`L${SLY}`, {subjects: [`${gaveUp}.>`], ...about})
-  const letter = {stream: STREAM, consumer: CONSUMER, deliveries: 1, reason: EVIL, timestamp: new Date()}
-  for (const stream_seq of [1, 99])
-    await client.nc.request(`${gaveUp}.x.y`, JSON.stringify({...letter, stream_seq}), {timeout: 100_000})
-  await client.nc.request(`${gaveUp}.x.y`, EVIL, {timeout: 100_000})
+  const letter = {
+    stream: STREAM,
+    consumer: CONSUMER,
+    deliveries: 1,
+    reason: EVIL,
+    timestamp: new Date(),
+  }
 
-  const kv = {subjects: ['$KV.EVIL.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true, allow_direct: true}
-  await client.createStream('KV_EVIL', {...kv, ...about})
-  await client.createStream('OBJ_EVIL', {subjects: ['$O.EVIL.C.>', '$O.EVIL.M.>'], allow_rollup_hdrs: true, ...about})
-  const meta = {bucket: 'EVIL', nuid: 'N', size: 0, chunks: 0, description: EVIL, headers: {[EVIL]: [EVIL]}}
-  for (const more of [{}, {options: {link: {bucket: EVIL, name: EVIL}}}, {deleted: true}]) {
-    const name = `${EVIL}${Object.keys(more)}`
-    const subject = `$O.EVIL.M.${Buffer.from(name).toString('base64').replaceAll('+', '-').replaceAll('/', '_')}`
-    await client.nc.request(subject, JSON.stringify({...meta, ...more, name, metadata: {[EVIL]: EVIL}}), {
+  for (const stream_seq of [1, 99]) {
+    await client.nc.request(`${gaveUp}.x.y`, JSON.stringify({...letter, stream_seq}), {
       timeout: 100_000,
     })
   }
-  await client.createStream('COUNT', {subjects: ['count.>'], allow_msg_counter: true, allow_direct: true})
+
+  await client.nc.request(`${gaveUp}.x.y`, EVIL, {timeout: 100_000})
+
+  const kv = {
+    subjects: ['$KV.EVIL.>'],
+    max_msgs_per_subject: 5,
+    allow_rollup_hdrs: true,
+    allow_direct: true,
+  }
+  await client.createStream('KV_EVIL', {...kv, ...about})
+
+  await client.createStream('OBJ_EVIL', {
+    subjects: ['$O.EVIL.C.>', '$O.EVIL.M.>'],
+    allow_rollup_hdrs: true,
+    ...about,
+  })
+
+  const meta = {
+    bucket: 'EVIL',
+    nuid: 'N',
+    size: 0,
+    chunks: 0,
+    description: EVIL,
+    headers: {[EVIL]: [EVIL]},
+  }
+
+  for (const more of [{}, {options: {link: {bucket: EVIL, name: EVIL}}}, {deleted: true}]) {
+    const name = `${EVIL}${Object.keys(more)}`
+    const subject = `$O.EVIL.M.${Buffer.from(name).toString('base64').replaceAll('+', '-').replaceAll('/', '_')}`
+    await client.nc.request(
+      subject,
+      JSON.stringify({...meta, ...more, name, metadata: {[EVIL]: EVIL}}),
+      {
+        timeout: 100_000,
+      },
+    )
+  }
+
+  await client.createStream('COUNT', {
+    subjects: ['count.>'],
+    allow_msg_counter: true,
+    allow_direct: true,
+  })
+
   const increment = headers()
   increment.append('Nats-Incr', '1')
   await client.nc.request(`count.${SLY}`, '', {timeout: 100_000, headers: increment})
   await client.createStream('KV_NONE', {subjects: ['$KV.NONE.>']})
-  for (let i = 0; i < 2; i++) await client.nc.request(`$KV.EVIL.${KEY}`, EVIL, {timeout: 100_000, headers: evilHeaders})
+
+  for (let i = 0; i < 2; i++) {
+    await client.nc.request(`$KV.EVIL.${KEY}`, EVIL, {timeout: 100_000, headers: evilHeaders})
+  }
 
   const chunk = {nuid: 'NUID', size: 1, chunks: 1, digest: EVIL}
   const object = {name: OBJECT, bucket: 'EVIL', ...about, headers: {[EVIL]: [EVIL]}, ...chunk}
@@ -80,23 +139,37 @@ beforeAll(async () => {
   // A JetStream API that adds hostile text to real responses.
   client.nc.subscribe('LIAR.API.>', {
     callback: (_, request) => {
-      const response = client.nc.request(request.subject.replace('LIAR', '$JS'), request.data, {timeout: 100_000})
-      void response.then((answer) => request.respond(JSON.stringify(withHostileText(answer.json()))))
+      const response = client.nc.request(request.subject.replace('LIAR', '$JS'), request.data, {
+        timeout: 100_000,
+      })
+      void response.then((answer) =>
+        request.respond(JSON.stringify(withHostileText(answer.json()))),
+      )
     },
   })
+
   client.nc.subscribe('FAULT.API.>', {
     callback: (_, request) => {
       request.respond(JSON.stringify({error: {code: 500, err_code: 10_000, description: EVIL}}))
     },
   })
+
   // Outside the system account, only this test responds to these subjects.
-  for (const subject of ['SERVER.PING', 'SERVER.*.*', 'ACCOUNT.PING.*', 'CLAIMS.LIST'])
+  for (const subject of ['SERVER.PING', 'SERVER.*.*', 'ACCOUNT.PING.*', 'CLAIMS.LIST']) {
     client.nc.subscribe(`$SYS.REQ.${subject}`, {
       callback: (_, request) => void request.respond(serverAnswer(request.subject)),
     })
-  for (const verb of ['PING', 'INFO', 'STATS'])
-    client.nc.subscribe(`$SRV.${verb}.*`, {callback: (_, request) => void request.respond(serviceAnswer())})
-  client.nc.subscribe('ask.*', {callback: (_, request) => void request.respond(EVIL, {headers: evilHeaders})})
+  }
+
+  for (const verb of ['PING', 'INFO', 'STATS']) {
+    client.nc.subscribe(`$SRV.${verb}.*`, {
+      callback: (_, request) => void request.respond(serviceAnswer()),
+    })
+  }
+
+  client.nc.subscribe('ask.*', {
+    callback: (_, request) => void request.respond(EVIL, {headers: evilHeaders}),
+  })
   const chatter = setInterval(() => {
     client.nc.publish(`talk.${SLY}`, EVIL, {headers: evilHeaders})
     client.nc.publish(`$JS.API.STREAM.INFO.${SLY}`, EVIL)
@@ -105,7 +178,14 @@ beforeAll(async () => {
   }, 50)
 
   hostileServer = createServer((socket) => {
-    const info = {server_id: EVIL, server_name: EVIL, version: '2.12.0', max_payload: 1024, headers: true, proto: 1}
+    const info = {
+      server_id: EVIL,
+      server_name: EVIL,
+      version: '2.12.0',
+      max_payload: 1024,
+      headers: true,
+      proto: 1,
+    }
     socket.write(`INFO ${JSON.stringify(info)}\r\n`)
     socket.on('data', () => socket.end(`-ERR '${EVIL}'\r\n`)).on('error', () => {})
   })
@@ -117,18 +197,39 @@ beforeAll(async () => {
 
 /** Adds hostile text wherever a server or another user could put it. */
 function withHostileText(answer: unknown): unknown {
-  const cluster = {name: EVIL, leader: EVIL, raft_group: EVIL, replicas: [{name: EVIL, offline: true, active: 1e9}]}
-  const source = {name: EVIL, external: {api: EVIL}, error: {code: 500, description: EVIL}, lag: 3, active: 1e9}
+  const cluster = {
+    name: EVIL,
+    leader: EVIL,
+    raft_group: EVIL,
+    replicas: [{name: EVIL, offline: true, active: 1e9}],
+  }
+
+  const source = {
+    name: EVIL,
+    external: {api: EVIL},
+    error: {code: 500, description: EVIL},
+    lag: 3,
+    active: 1e9,
+  }
+
   const info = (value: Record<string, unknown>) => ({
     ...value,
     ...('state' in value
-      ? {mirror: source, sources: [{...source, filter_subject: EVIL}], alternates: [{name: EVIL, cluster: EVIL}]}
+      ? {
+          mirror: source,
+          sources: [{...source, filter_subject: EVIL}],
+          alternates: [{name: EVIL, cluster: EVIL}],
+        }
       : {}),
     ...('config' in value ? {cluster} : {}),
   })
+
   const {streams, consumers, ...whole} = answer as Record<string, unknown>
   const list = (items: unknown) =>
-    (items as unknown[]).map((item) => (typeof item === 'object' ? info(item as Record<string, unknown>) : item))
+    (items as unknown[]).map((item) =>
+      typeof item === 'object' ? info(item as Record<string, unknown>) : item,
+    )
+
   return {
     ...info(whole),
     ...(Array.isArray(streams) ? {streams: list(streams), offline: {[EVIL]: EVIL}} : {}),
@@ -139,9 +240,22 @@ function withHostileText(answer: unknown): unknown {
 /** The responses of a server, with hostile text in all fields. */
 function serverAnswer(subject: string): string {
   const peer = {name: SLY, peer: SLY}
-  const cluster = {name: SLY, leader: SLY, raft_group: SLY, replicas: [{...peer, name: `other${SLY}`}]}
+  const cluster = {
+    name: SLY,
+    leader: SLY,
+    raft_group: SLY,
+    replicas: [{...peer, name: `other${SLY}`}],
+  }
+
   const consumer_detail = [{name: SLY, cluster}]
-  const subjects = {subject: EVIL, account: EVIL, local_subject: EVIL, type: EVIL, response_type: EVIL}
+  const subjects = {
+    subject: EVIL,
+    account: EVIL,
+    local_subject: EVIL,
+    type: EVIL,
+    response_type: EVIL,
+  }
+
   const account = {account_name: EVIL, update_time: EVIL, issuer_key: EVIL, name_tag: EVIL}
   const data: Record<string, object> = {
     PING: {active_servers: 1},
@@ -155,17 +269,29 @@ function serverAnswer(subject: string): string {
     },
     CONNZ: {
       connections: [
-        ...Array.from({length: 9}, (_, cid) => ({cid, kind: 'Client', name: EVIL, account: EVIL, reason: EVIL})),
+        ...Array.from({length: 9}, (_, cid) => ({
+          cid,
+          kind: 'Client',
+          name: EVIL,
+          account: EVIL,
+          reason: EVIL,
+        })),
         null,
         {cid: null, port: EVIL, in_msgs: EVIL, start: 7, subscriptions: [], name: {}},
         {ip: EVIL, lang: EVIL, subscriptions_list: [EVIL]},
       ],
     },
-    GATEWAYZ: {name: EVIL, outbound_gateways: {[EVIL]: {connection: {ip: EVIL}}}, inbound_gateways: {[EVIL]: [null]}},
+    GATEWAYZ: {
+      name: EVIL,
+      outbound_gateways: {[EVIL]: {connection: {ip: EVIL}}},
+      inbound_gateways: {[EVIL]: [null]},
+    },
     HEALTHZ: {status: EVIL, error: EVIL},
     JSZ: {
       meta_cluster: {...cluster, ...peer},
-      account_details: [{name: EVIL, id: EVIL, stream_detail: [{name: EVIL, cluster, consumer_detail}]}],
+      account_details: [
+        {name: EVIL, id: EVIL, stream_detail: [{name: EVIL, cluster, consumer_detail}]},
+      ],
     },
     LEAFZ: {leafs: [null, {name: EVIL, account: EVIL, ip: EVIL, rtt: EVIL, compression: EVIL}]},
     ROUTEZ: {routes: [null, {remote_name: EVIL, account: EVIL, ip: EVIL, rtt: EVIL}]},
@@ -181,6 +307,7 @@ function serverAnswer(subject: string): string {
       config_digest: EVIL,
     },
   }
+
   const server = {name: SLY, id: SLY, host: SLY, cluster: SLY, ver: SLY, tags: [SLY], time: EVIL}
   return JSON.stringify({server, data: data[subject.split('.').at(-1)!] ?? {}})
 }
@@ -206,6 +333,7 @@ function evilEvents(): string[] {
     subject: EVIL,
     issuer: EVIL,
   }
+
   const texts = [
     'id',
     'stream',
@@ -219,6 +347,7 @@ function evilEvents(): string[] {
     'cluster',
     'name',
   ]
+
   const event = {
     ...Object.fromEntries(texts.map((field) => [field, EVIL])),
     client: one,
@@ -236,13 +365,34 @@ const ACCOUNT = `A${SLY}`
 const USER = `U${SLY}`
 const STORE = `.local/share/nats/nsc/stores/${OPERATOR}`
 
-/** JWTs of an operator, an account and a user with hostile text, and a key, by their files in the store. */
+/**
+ * JWTs of an operator, an account and a user with hostile text, and a key, by their files in the
+ * store.
+ */
 const store = (() => {
-  const [operator, account, user] = [newKey('operator'), newKey('account'), newKey('user')]
+  const operator = newKey('operator')
+  const account = newKey('account')
+  const user = newKey('user')
   const id = account.getPublicKey()
-  const sign = (key: typeof user, type: 'operator' | 'account' | 'user', signer: typeof user, nats: object) =>
-    signJwt({name: EVIL, iss: '', sub: key.getPublicKey(), nats: {type, tags: [EVIL], ...nats}}, signer)
-  const rules = {pub: {allow: [EVIL]}, sub: {deny: [EVIL]}, times_location: EVIL, allowed_connection_types: [EVIL]}
+
+  const sign = (
+    key: typeof user,
+    type: 'operator' | 'account' | 'user',
+    signer: typeof user,
+    nats: object,
+  ) =>
+    signJwt(
+      {name: EVIL, iss: '', sub: key.getPublicKey(), nats: {type, tags: [EVIL], ...nats}},
+      signer,
+    )
+
+  const rules = {
+    pub: {allow: [EVIL]},
+    sub: {deny: [EVIL]},
+    times_location: EVIL,
+    allowed_connection_types: [EVIL],
+  }
+
   const share = {name: EVIL, subject: EVIL, type: 'service', description: EVIL, info_url: EVIL}
   const role = {
     kind: 'user_scope',
@@ -251,10 +401,18 @@ const store = (() => {
     description: EVIL,
     template: rules,
   }
-  const about = {description: EVIL, exports: [share], imports: [{...share, account: id, local_subject: EVIL}]}
+
+  const about = {
+    description: EVIL,
+    exports: [share],
+    imports: [{...share, account: id, local_subject: EVIL}],
+  }
+
   const folder = `stores/${OPERATOR}/accounts/${ACCOUNT}`
   return {
-    [`stores/${OPERATOR}/${OPERATOR}.jwt`]: sign(operator, 'operator', operator, {operator_service_urls: [EVIL]}),
+    [`stores/${OPERATOR}/${OPERATOR}.jwt`]: sign(operator, 'operator', operator, {
+      operator_service_urls: [EVIL],
+    }),
     [`${folder}/${ACCOUNT}.jwt`]: sign(account, 'account', operator, {
       ...about,
       signing_keys: [role],
@@ -286,6 +444,7 @@ function evilHome(): string {
   writeFileSync(join(folder, 'evil.json'), JSON.stringify(all))
   writeFileSync(join(folder, 'plain.json'), JSON.stringify({description: EVIL, url}))
   writeFileSync(join(folder, 'broken.json'), EVIL)
+
   const result = createResult('pub', undefined, {
     name: EVIL,
     id: EVIL,
@@ -294,23 +453,49 @@ function evilHome(): string {
   })
   result.server.version = EVIL
   writeFileSync(join(home, 'result.json'), JSON.stringify(result))
-  writeFileSync(join(home, 'plan.json'), JSON.stringify([{...result, name: `other${EVIL}`}, result]))
-  writeFileSync(join(home, 'checks.yaml'), JSON.stringify({checks: [{name: EVIL, kind: 'connection'}]}))
+  writeFileSync(
+    join(home, 'plan.json'),
+    JSON.stringify([{...result, name: `other${EVIL}`}, result]),
+  )
+  writeFileSync(
+    join(home, 'checks.yaml'),
+    JSON.stringify({checks: [{name: EVIL, kind: 'connection'}]}),
+  )
+
   const check = {code: EVIL, suite: EVIL, name: EVIL, description: EVIL}
   const checks = [{check, outcome: 2, outcome_string: EVIL, examples: {examples: [EVIL]}}]
-  const metadata = {connect_url: EVIL, user_name: EVIL, complete: false, problems: [{server: EVIL, problem: EVIL}]}
+  const metadata = {
+    connect_url: EVIL,
+    user_name: EVIL,
+    complete: false,
+    problems: [{server: EVIL, problem: EVIL}],
+  }
+
   const report = {type: 'io.nats.audit.v1.analysis', time: EVIL, metadata, checks}
   writeFileSync(join(home, 'report.json'), JSON.stringify(report))
   const manifest = {streams: [{name: STREAM, description: `new${EVIL}`}, {name: `N${SLY}`}]}
   writeFileSync(join(home, 'manifest.json'), JSON.stringify(manifest))
-  writeFileSync(join(home, 'stream.json'), JSON.stringify({name: 'X', retention: EVIL, [EVIL]: EVIL}))
-  const error = {constant: EVIL, code: 400, error_code: 1, description: EVIL, comment: EVIL, help: EVIL}
+  writeFileSync(
+    join(home, 'stream.json'),
+    JSON.stringify({name: 'X', retention: EVIL, [EVIL]: EVIL}),
+  )
+
+  const error = {
+    constant: EVIL,
+    code: 400,
+    error_code: 1,
+    description: EVIL,
+    comment: EVIL,
+    help: EVIL,
+  }
   writeFileSync(join(home, 'errors.json'), JSON.stringify([error, error]))
+
   for (const [file, text] of Object.entries(store)) {
     const path = join(home, '.local', 'share', 'nats', 'nsc', file)
     mkdirSync(dirname(path), {recursive: true})
     writeFileSync(path, text, {mode: 0o644})
   }
+
   const plugins = join(home, '.config', 'nats', 'plugins')
   mkdirSync(plugins)
   writeFileSync(join(plugins, 'evil.json'), JSON.stringify({command: EVIL, summary: EVIL}))
@@ -324,17 +509,24 @@ type Case = {keys?: Keys; env?: Record<string, string>}
 async function shown(args: string[], {keys = [], env = {}}: Case): Promise<string> {
   const home = evilHome()
   const options = {
-    env: {NATS_URL: url, NO_COLOR: '1', NATS_SERVER_CACHE: join(homedir(), '.cache/nats/server'), ...env},
+    env: {
+      NATS_URL: url,
+      NO_COLOR: '1',
+      NATS_SERVER_CACHE: join(homedir(), '.cache/nats/server'),
+      ...env,
+    },
     home,
     cwd: home,
     cols: 200,
   }
   if (keys.length === 0) return (await nats.shownInTerminal(args, options)).stdout
+
   const running = nats.inTerminal(args, options)
   for (const [wanted, pressed] of keys) {
     await running.waitFor('stdout', wanted)
     running.write(pressed)
   }
+
   const {stdout, signal} = await running.done
   expect({stdout, signal}).toEqual({stdout, signal: null})
   return stdout
@@ -345,13 +537,17 @@ const OWN = /\r+\n|\r\u001b\[K|\u001b\[([HJK]|\d+;1H|\?(7|25|1049)[hl])/g
 /** Escape sequences of inquirer's prompts. */
 const QUESTION = /\u001b\[(\d*[A-GJK]|[\d;]*m|\?25[hl]|6n)|\u0007/g
 
-/** Flags for the simulated APIs: one adds hostile text to its responses, the other returns only errors. */
+/**
+ * Flags for the simulated APIs: one adds hostile text to its responses, the other returns only
+ * errors.
+ */
 const LIAR = ['--js-api-prefix', 'LIAR.API']
 const FAULT = ['--js-api-prefix', 'FAULT.API']
 const INTERRUPT = '\u0003'
 
 /** A benchmark plan as an argument. */
-const planOf = (job: object) => JSON.stringify({name: EVIL, stages: [{name: EVIL, jobs: [{name: EVIL, ...job}]}]})
+const planOf = (job: object) =>
+  JSON.stringify({name: EVIL, stages: [{name: EVIL, jobs: [{name: EVIL, ...job}]}]})
 
 /** Arguments for each command. */
 const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
@@ -393,7 +589,11 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   ],
   'account:backup': [[[`/${SLY}/x`, '-f']]],
   'account:info': [[[...FAULT]], [['-s', 'LIAR']]],
-  'account:report:connections': [[['--state', 'all']], [['--csv']], [['--username', SLY, '--json']]],
+  'account:report:connections': [
+    [['--state', 'all']],
+    [['--csv']],
+    [['--username', SLY, '--json']],
+  ],
   'account:report:statistics': [[[]]],
   'account:restore': [[[SLY]]],
   'account:tls': [[['--server', `tls://${SLY}`]]],
@@ -403,25 +603,38 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['N', '--tags', EVIL, '--defaults']],
   ],
   'auth:account:edit': [[[ACCOUNT, '--tags', EVIL]], [[SLY]]],
-  'auth:account:exports:add': [[[EVIL, 'e.x', ACCOUNT]], [['E', `s.${SLY}`, ACCOUNT, '--url', EVIL]], [['E', EVIL]]],
+  'auth:account:exports:add': [
+    [[EVIL, 'e.x', ACCOUNT]],
+    [['E', `s.${SLY}`, ACCOUNT, '--url', EVIL]],
+    [['E', EVIL]],
+  ],
   'auth:account:exports:edit': [[[EVIL, ACCOUNT, '--description', `new${EVIL}`]], [[SLY]]],
   'auth:account:exports:info': [[[]], [[SLY]]],
   'auth:account:exports:kv': [[['B', ACCOUNT]], [[SLY]]],
   'auth:account:exports:ls': [[[]]],
   'auth:account:exports:rm': [[[EVIL, '--force']], [[SLY, '--force']]],
-  'auth:account:imports:add': [[['I', EVIL, ACCOUNT, '--source', SLY]], [[EVIL, 'a', ACCOUNT, '--source', SLY]]],
+  'auth:account:imports:add': [
+    [['I', EVIL, ACCOUNT, '--source', SLY]],
+    [[EVIL, 'a', ACCOUNT, '--source', SLY]],
+  ],
   'auth:account:imports:edit': [[[EVIL, ACCOUNT, '--local', SLY]], [[SLY]]],
   'auth:account:imports:info': [[[]], [[SLY]]],
   'auth:account:imports:kv': [[['B', SLY, SLY]]],
   'auth:account:imports:ls': [[[]]],
   'auth:account:imports:rm': [[[EVIL, '--force']]],
   'auth:account:info': [[[]], [[SLY]]],
-  'auth:account:keys:add': [[[ACCOUNT, `new${EVIL}`, '--description', EVIL]], [[ACCOUNT, 'r', '--pub-allow', EVIL]]],
+  'auth:account:keys:add': [
+    [[ACCOUNT, `new${EVIL}`, '--description', EVIL]],
+    [[ACCOUNT, 'r', '--pub-allow', EVIL]],
+  ],
   'auth:account:keys:info': [[[]], [[ACCOUNT, `no${SLY}`]]],
   'auth:account:keys:ls': [[[]]],
   'auth:account:keys:rm': [[['--key', `no${SLY}`]]],
   'auth:account:ls': [[[]], [['--names']], [[SLY]]],
-  'auth:account:mappings:add': [[[ACCOUNT, `a.${SLY}`, `b.${SLY}`, '50', EVIL]], [[ACCOUNT, 'a', EVIL]]],
+  'auth:account:mappings:add': [
+    [[ACCOUNT, `a.${SLY}`, `b.${SLY}`, '50', EVIL]],
+    [[ACCOUNT, 'a', EVIL]],
+  ],
   'auth:account:mappings:info': [[[ACCOUNT, EVIL]], [[ACCOUNT, SLY]]],
   'auth:account:mappings:ls': [[[]]],
   'auth:account:mappings:rm': [[[ACCOUNT, EVIL]], [[ACCOUNT, SLY]]],
@@ -464,15 +677,34 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   ],
   'bench:js:consume': [[['--stream', STREAM, '--msgs', '1']], [['--stream', STREAM, ...FAULT]]],
   'bench:js:fetch': [[['--stream', STREAM, '--msgs', '1']], [['--consumer', `no${SLY}`]]],
-  'bench:js:get:batch': [[['--stream', STREAM, '--msgs', '1', '--filter', `s.${SLY}`]], [['--stream', SLY]]],
+  'bench:js:get:batch': [
+    [['--stream', STREAM, '--msgs', '1', '--filter', `s.${SLY}`]],
+    [['--stream', SLY]],
+  ],
   'bench:js:get:sync': [[['--stream', STREAM, '--msgs', '1']], [['--stream', STREAM, ...FAULT]]],
-  'bench:js:ordered': [[['--stream', STREAM, '--msgs', '1', '--filter', `s.${SLY}`]], [['--stream', SLY]]],
-  'bench:js:pub:async': [[[SLY, '--stream', STREAM, '--msgs', '1']], [['a', '--stream', STREAM, ...FAULT]]],
-  'bench:js:pub:atomic': [[['a', '--stream', STREAM, '--msgs', '1']], [['a', '--stream', STREAM, ...FAULT]]],
-  'bench:js:pub:fast': [[['a', '--stream', STREAM, '--msgs', '1']], [['a', '--stream', STREAM, ...FAULT]]],
+  'bench:js:ordered': [
+    [['--stream', STREAM, '--msgs', '1', '--filter', `s.${SLY}`]],
+    [['--stream', SLY]],
+  ],
+  'bench:js:pub:async': [
+    [[SLY, '--stream', STREAM, '--msgs', '1']],
+    [['a', '--stream', STREAM, ...FAULT]],
+  ],
+  'bench:js:pub:atomic': [
+    [['a', '--stream', STREAM, '--msgs', '1']],
+    [['a', '--stream', STREAM, ...FAULT]],
+  ],
+  'bench:js:pub:fast': [
+    [['a', '--stream', STREAM, '--msgs', '1']],
+    [['a', '--stream', STREAM, ...FAULT]],
+  ],
   'bench:js:pub:sync': [[['a', '--stream', SLY]], [['a', '--purge', '--stream', STREAM, ...FAULT]]],
   'bench:latency': [[[`b.${SLY}`, '--request', '--msgs', '1']], [['a', '--payload', SLY]]],
-  'bench:pub': [[[`b.${SLY}`, '--msgs', '1', '-H', `a:${SLY}`]], [['a', '--payload', SLY]], [['a', '-s', 'LIAR']]],
+  'bench:pub': [
+    [[`b.${SLY}`, '--msgs', '1', '-H', `a:${SLY}`]],
+    [['a', '--payload', SLY]],
+    [['a', '-s', 'LIAR']],
+  ],
   'bench:pubsub': [[[`b.${SLY}`, '--msgs', '1']], [[EVIL]]],
   'bench:service:request': [[[`b.${SLY}`, '--msgs', '1']], [['a', '--size', SLY]]],
   'bench:service:serve': [[[SLY], {keys: [[/control-c/, INTERRUPT]]}], [['a', '--size', SLY]]],
@@ -524,7 +756,11 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[STREAM, CONSUMER, '--no-ack', '--raw']],
     [[STREAM, CONSUMER, '-j']],
   ],
-  'audit:analyze': [[['--load', 'report.json']], [['--load', 'report.json', '--markdown']], [[SLY]]],
+  'audit:analyze': [
+    [['--load', 'report.json']],
+    [['--load', 'report.json', '--markdown']],
+    [[SLY]],
+  ],
   'audit:checks': [[[`--${SLY}`]]],
   'audit:gather': [[[]], [['--output', `no/${SLY}`]], [['--cluster', SLY]]],
   'consumer:pause': [[[STREAM, CONSUMER, '1h'], {keys: [[/Really pause/, 'n\r']]}]],
@@ -555,23 +791,42 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   latency: [[['--server-b', `nats://${SLY}:1`]], [['--server-b', 'LIAR']]],
   'errors:edit': [[['errors.json', '10059'], {env: {EDITOR: `false ${SLY}`}}]],
   'errors:lookup': [[['1', '--errors', 'errors.json']], [[SLY]]],
-  'errors:ls': [[['.', '--errors', 'errors.json']], [['.', '--errors', 'errors.json', '--json']], [[SLY]]],
+  'errors:ls': [
+    [['.', '--errors', 'errors.json']],
+    [['.', '--errors', 'errors.json', '--json']],
+    [[SLY]],
+  ],
   'errors:validate': [[['errors.json']], [[SLY]]],
   events: [
     [['--subjects', 'happens', '--no-srv-advisory'], {keys: [[/pwned.*pwned/s, INTERRUPT]]}],
-    [['--subjects', 'happens', '--no-srv-advisory', '--short'], {keys: [[/pwned.*pwned/s, INTERRUPT]]}],
-    [['--subjects', 'happens', '--no-srv-advisory', '--cloudevent'], {keys: [[/pwned.*pwned/s, INTERRUPT]]}],
+    [
+      ['--subjects', 'happens', '--no-srv-advisory', '--short'],
+      {keys: [[/pwned.*pwned/s, INTERRUPT]]},
+    ],
+    [
+      ['--subjects', 'happens', '--no-srv-advisory', '--cloudevent'],
+      {keys: [[/pwned.*pwned/s, INTERRUPT]]},
+    ],
     [['--stream', STREAM, '--terminate-at-end', '--json']],
     [['--filter', `(${SLY}`]],
   ],
-  'kv:add': [[['X', '--description', EVIL, '--metadata', `${EVIL}=${EVIL}`]], [[SLY]], [['X', ...FAULT]]],
+  'kv:add': [
+    [['X', '--description', EVIL, '--metadata', `${EVIL}=${EVIL}`]],
+    [[SLY]],
+    [['X', ...FAULT]],
+  ],
   'kv:del': [[['EVIL', KEY], {keys: [[/Delete key/, 'n\r']]}], [[SLY, KEY]]],
   'kv:edit': [[['EVIL', ...LIAR]], [['EVIL', ...FAULT]]],
   'kv:info': [[['EVIL']], [['EVIL', ...LIAR]], [['EVIL', '-j']]],
   'object:add': [[['X', '--description', EVIL]], [[SLY]], [['X', ...FAULT]]],
   'object:del': [[['EVIL', EVIL], {keys: [[/Delete/, 'n\r']]}], [['EVIL', SLY]]],
   'object:edit': [[['EVIL', ...LIAR]], [['EVIL', ...FAULT]]],
-  'object:info': [[['EVIL']], [['EVIL', EVIL]], [['EVIL', `${EVIL}options`]], [['EVIL', EVIL, '-j']]],
+  'object:info': [
+    [['EVIL']],
+    [['EVIL', EVIL]],
+    [['EVIL', `${EVIL}options`]],
+    [['EVIL', EVIL, '-j']],
+  ],
   'object:ls': [[[]], [['EVIL']], [['EVIL', '-n']], [['EVIL', '-j']]],
   'object:seal': [[[SLY]], [['EVIL', '-f', ...FAULT]]],
   'object:watch': [[['EVIL'], {keys: [[/DEL/, INTERRUPT]]}]],
@@ -601,14 +856,26 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'kv:put': [[['EVIL', 'key', EVIL]], [[SLY, 'key', EVIL]]],
   'kv:revert': [[['EVIL', KEY, '99', '-f']], [['EVIL', KEY, '1', ...FAULT]]],
   'kv:update': [[['EVIL', SLY, EVIL, '99']], [['EVIL', 'key', EVIL, '99', ...FAULT]]],
-  'object:cat': [[['EVIL', OBJECT]], [['EVIL', OBJECT, '--json', '--ignore-digest']], [['EVIL', 'x', ...FAULT]]],
-  'object:get': [[['EVIL', OBJECT]], [['EVIL', OBJECT, '--json', '--ignore-digest']], [['EVIL', `no${SLY}`]]],
+  'object:cat': [
+    [['EVIL', OBJECT]],
+    [['EVIL', OBJECT, '--json', '--ignore-digest']],
+    [['EVIL', 'x', ...FAULT]],
+  ],
+  'object:get': [
+    [['EVIL', OBJECT]],
+    [['EVIL', OBJECT, '--json', '--ignore-digest']],
+    [['EVIL', `no${SLY}`]],
+  ],
   'object:put': [
     [['EVIL', 'stream.json', '--name', `n${SLY}`, '--description', EVIL, '-H', `A:${SLY}`]],
     [['EVIL', 'stream.json', '--name', OBJECT], {keys: [[/Replace existing/, 'n\r']]}],
     [['EVIL', SLY]],
   ],
-  'object:sync': [[['.', 'EVIL', '--delete', '--dry-run']], [['down', 'EVIL', '--down']], [[SLY, 'EVIL']]],
+  'object:sync': [
+    [['.', 'EVIL', '--delete', '--dry-run']],
+    [['down', 'EVIL', '--down']],
+    [[SLY, 'EVIL']],
+  ],
   'dead-letters:drop': [[['--all', '--messages'], {keys: [[/Delete/, 'n\r']]}]],
   'dead-letters:ls': [[[]], [['--json']]],
   'dead-letters:replay': [[['--all', '--to', SLY, '--dry-run']]],
@@ -620,8 +887,16 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'plugins:rm': [[[SLY]]],
   'plugins:run': [[[SLY]], [['evil', SLY]]],
   publish: [[[`p.${SLY}`, EVIL]], [['p', 'b', `--${SLY}`]], [['p', 'b', '-s', 'LIAR']]],
-  reply: [[['question', '--echo', '--count', '1']], [['question', '--echo', '--count', '1', '--json']]],
-  request: [[[`ask.${SLY}`, EVIL]], [['ask.x', 'b', '--raw']], [['ask.x', 'b', '--json']], [[`none.${SLY}`, '']]],
+  reply: [
+    [['question', '--echo', '--count', '1']],
+    [['question', '--echo', '--count', '1', '--json']],
+  ],
+  request: [
+    [[`ask.${SLY}`, EVIL]],
+    [['ask.x', 'b', '--raw']],
+    [['ask.x', 'b', '--json']],
+    [[`none.${SLY}`, '']],
+  ],
   rtt: [[['-s', `nats://${SLY}:1`]], [['-s', 'LIAR']]],
   'schema:info': [[[SLY]]],
   'schema:request': [
@@ -630,14 +905,20 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[`none.${SLY}`]],
   ],
   'schema:search': [[[`(${SLY}`]]],
-  'schema:validate': [[['stream_configuration', 'stream.json']], [['stream_configuration', 'stream.json', '--json']]],
+  'schema:validate': [
+    [['stream_configuration', 'stream.json']],
+    [['stream_configuration', 'stream.json', '--json']],
+  ],
   trace: [[[`s.${SLY}`, EVIL]], [['s.a', '-H', `Nats-Trace-${SLY}:x`]]],
   'server:account:info': [[['APP']], [['APP', '--json']], [['APP', '--host', `no${SLY}`]]],
   'server:account:purge': [[[SLY], {keys: [[/Really/, 'n\r']]}]],
   'server:check:all': [[['--config', SLY]], [['--config', 'checks.yaml']]],
   'server:check:connection': [[['--server', `nats://${SLY}`]]],
   'server:check:consumer': [[['--stream', SLY, '--consumer', 'C']]],
-  'server:check:credential': [[['--credential', `/${SLY}`]], [['--credential', `/${SLY}`, '--format', 'text']]],
+  'server:check:credential': [
+    [['--credential', `/${SLY}`]],
+    [['--credential', `/${SLY}`, '--format', 'text']],
+  ],
   'server:check:exporter': [[['--config', SLY]]],
   'server:check:jetstream': [[[...LIAR]], [[...LIAR, '--format', 'text']], [[...FAULT, '--json']]],
   'server:check:dead-letters': [[['--stream', STREAM]], [FAULT]],
@@ -646,7 +927,10 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'server:check:meta': [[['--expect', '3', '--lag-critical', '1', '--seen-critical', '1s']]],
   'server:check:request': [[['--subject', `no.${SLY}`]]],
   'server:check:server': [[['--name', SLY, '--format', 'text']]],
-  'server:check:stream': [[['--stream', STREAM, '--lag-critical', '1', ...LIAR]], [['--stream', 'X', ...FAULT]]],
+  'server:check:stream': [
+    [['--stream', STREAM, '--lag-critical', '1', ...LIAR]],
+    [['--stream', 'X', ...FAULT]],
+  ],
   'server:cluster:balance': [[[]], [['--server-name', `no${SLY}`]]],
   'server:cluster:peer-remove': [[[SLY], {keys: [[/Really/, 'n\r']]}], [['none']]],
   'server:cluster:step-down': [[[], {keys: [[/Really/, 'n\r']]}]],
@@ -693,7 +977,11 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'server:request:subscriptions': [[[]]],
   'server:request:variables': [[['--name', `no${SLY}`]]],
   'server:report:accounts': [[['--all']], [[SLY]]],
-  'server:report:connections': [[['--state', 'all']], [['--filter', SLY]], [['--account', SLY, '--csv']]],
+  'server:report:connections': [
+    [['--state', 'all']],
+    [['--filter', SLY]],
+    [['--account', SLY, '--csv']],
+  ],
   'server:report:cpu': [[[]], [['--json']]],
   'server:report:downgrade': [[['0', '--all']]],
   'server:report:gateways': [[[]]],
@@ -735,7 +1023,10 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   ],
   'stream:cluster:step-down': [[[STREAM]]],
   'stream:copy': [[[STREAM, `COPY${SLY}`, '--subjects', 'copy']]],
-  'stream:edit': [[[STREAM, '--description', `new${EVIL}`, '--dry-run']], [[STREAM, '--description', EVIL, ...FAULT]]],
+  'stream:edit': [
+    [[STREAM, '--description', `new${EVIL}`, '--dry-run']],
+    [[STREAM, '--description', EVIL, ...FAULT]],
+  ],
   'stream:find': [[[]], [['--names']], [['--expression', EVIL]]],
   'stream:gaps': [[[STREAM]]],
   'stream:get': [[[STREAM, '1']], [[STREAM, '1', '--json']], [[STREAM, '99']]],
@@ -757,7 +1048,12 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'stream:rmm': [[[STREAM, '1'], {keys: [[/Really/, 'n\r']]}]],
   'stream:seal': [[[STREAM], {keys: [[/Really/, 'n\r']]}]],
   'stream:state': [[[STREAM, ...LIAR]]],
-  'stream:subjects': [[[STREAM]], [[STREAM, '--names']], [[STREAM, '--json']], [[STREAM, `no.${SLY}`]]],
+  'stream:subjects': [
+    [[STREAM]],
+    [[STREAM, '--names']],
+    [[STREAM, '--json']],
+    [[STREAM, `no.${SLY}`]],
+  ],
   'stream:view': [[[STREAM]], [[STREAM, '2'], {keys: [[/Next Page/, 'n\r']]}]],
   subscribe: [
     [['talk.*', '--count', '1']],
@@ -774,7 +1070,11 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['--stream', 'X', ...FAULT]],
   ],
   traffic: [[[`*.${SLY}`], {keys: [[/pwned/, INTERRUPT]]}]],
-  top: [[[SLY], {keys: [[/pwned/, INTERRUPT]]}], [[SLY, '--subs', '-r', '1', '--json']], [[`no${SLY}`]]],
+  top: [
+    [[SLY], {keys: [[/pwned/, INTERRUPT]]}],
+    [[SLY, '--subs', '-r', '1', '--json']],
+    [[`no${SLY}`]],
+  ],
 }
 
 test('this file covers every command', () =>
@@ -782,11 +1082,19 @@ test('this file covers every command', () =>
 
 test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id, cases) => {
   for (const [args, more = {}] of cases) {
-    const output = await shown([...id.split(':'), ...args.map((arg) => (arg === 'LIAR' ? hostileUrl : arg))], more)
+    const output = await shown(
+      [...id.split(':'), ...args.map((arg) => (arg === 'LIAR' ? hostileUrl : arg))],
+      more,
+    )
     expect(output, args.join(' ')).toContain('pwned')
-    expect(output.replace(OWN, '').replace(more.keys ? QUESTION : /$^/, ''), args.join(' ')).not.toMatch(OBEYED)
+    expect(
+      output.replace(OWN, '').replace(more.keys ? QUESTION : /$^/, ''),
+      args.join(' '),
+    ).not.toMatch(OBEYED)
     if (!args.includes('--json') && !args.includes('-j')) continue
-    // Removes warnings and errors, which share the terminal. The rest must still be valid JSON with the same content.
+
+    // Removes warnings and errors, which share the terminal. The rest must still be valid JSON with
+    // the same content.
     const json = output
       .replace(/\S*nats: error:.*/s, '')
       .split('\r\n')

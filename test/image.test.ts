@@ -7,7 +7,8 @@ import {ROOT} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 import {startServer} from './support/servers/server.ts'
 
-// Runs the entrypoint and the variables of the Dockerfile without a container: their paths are moved to a temporary folder.
+// Runs the entrypoint and the variables of the Dockerfile without a container: their paths are
+// moved to a temporary folder.
 
 function prepareImage() {
   const root = temporaryFolder()

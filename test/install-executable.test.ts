@@ -1,5 +1,12 @@
 import {spawnSync} from 'node:child_process'
-import {mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync} from 'node:fs'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test, vi} from 'vitest'
 import {BUN, fetchBun} from '../scripts/bun.mjs'
@@ -7,7 +14,8 @@ import {describePath, findDefaultFolder, placeExecutable} from '../scripts/insta
 import {temporaryFolder} from './support/lifetime.ts'
 import {ROOT} from './support/program/build.ts'
 
-// `npm run install:executable` without the compilation, which takes a minute. CI runs the whole command.
+// `npm run install:executable` without the compilation, which takes a minute. CI runs the whole
+// command.
 
 function install(folder: string, version: string): string {
   const file = join(temporaryFolder(), 'nats')
@@ -16,14 +24,18 @@ function install(folder: string, version: string): string {
 }
 
 const readFolder = (folder: string) =>
-  Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]))
+  Object.fromEntries(
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  )
 
 test('keeps other programs and their saved copies, and replaces itself', () => {
   const folder = temporaryFolder()
   writeFileSync(join(folder, 'nats'), 'Go client')
   writeFileSync(join(folder, 'nats.old'), 'older Go client')
 
-  expect(install(folder, '1.0.0')).toContain(`The program that had this name is now ${folder}/nats.old.2.`)
+  expect(install(folder, '1.0.0')).toContain(
+    `The program that had this name is now ${folder}/nats.old.2.`,
+  )
   expect(install(folder, '1.1.0')).toContain('in place of the earlier installation')
   expect(readFolder(folder)).toEqual({
     nats: 'NATS_SHELL_CONTEXT 1.1.0',
@@ -68,7 +80,10 @@ test.each([
   writeFileSync(join(home, 'file'), '')
   mkdirSync(join(home, 'nats'))
   const script = join(ROOT, 'scripts', 'install-executable.mjs')
-  const result = spawnSync(process.execPath, [script, ...args], {env: {HOME: home, INIT_CWD: home}, encoding: 'utf8'})
+  const result = spawnSync(process.execPath, [script, ...args], {
+    env: {HOME: home, INIT_CWD: home},
+    encoding: 'utf8',
+  })
   expect(result).toMatchObject({status, stdout: '', stderr: expect.stringContaining(message)})
 })
 

@@ -24,7 +24,11 @@ import {installedServer} from './support/servers/versions.ts'
 const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${join(ROOT, 'bin', 'nats.js')}' "$@"\n`
 const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`
 
-/** Serves two releases with this program, as GitHub does. @returns their URL */
+/**
+ * Serves two releases with this program, as GitHub does.
+ *
+ * @returns their URL
+ */
 async function serveReleases({damaged = false} = {}): Promise<string> {
   const files = new Map<string, Buffer>()
   for (const version of ['1.0.0', '1.1.0']) {
@@ -32,14 +36,18 @@ async function serveReleases({damaged = false} = {}): Promise<string> {
     const name = `nats-${version}-${SYSTEM}`
     mkdirSync(join(folder, name))
     writeFileSync(join(folder, name, 'nats'), PROGRAM, {mode: 0o755})
+
     const archive = execFileSync('tar', ['-C', folder, '-czf', '-', name])
     const digest = createHash('sha256').update(archive).digest('hex')
-    const sums = Buffer.from(`${'0'.repeat(64)}  nats-${version}-other-amd64.tar.gz\n${digest}  ${name}.tar.gz\n`)
+    const sums = Buffer.from(
+      `${'0'.repeat(64)}  nats-${version}-other-amd64.tar.gz\n${digest}  ${name}.tar.gz\n`,
+    )
     if (damaged) archive[archive.length >> 1]! ^= 1
     files.set(`/download/v${version}/${name}.tar.gz`, archive)
     files.set(`/download/v${version}/SHA256SUMS`, sums)
     files.set('/latest/download/SHA256SUMS', sums)
   }
+
   const server = createServer((request, response) => {
     const file = files.get(request.url!)
     if (file) response.end(file)
@@ -55,7 +63,8 @@ async function install(url: string, env: Record<string, string> = {}, args: stri
   const home = temporaryFolder()
   const folder = join(home, '.local', 'bin')
   const variables = {NATS_RELEASES: url, PATH: `${folder}:${process.env.PATH}`, ...env}
-  const run = () => startProgram('sh', [join(ROOT, 'install.sh'), ...args], {home, env: variables}).whole()
+  const run = () =>
+    startProgram('sh', [join(ROOT, 'install.sh'), ...args], {home, env: variables}).whole()
   return {...(await run()), run, folder, path: join(folder, 'nats')}
 }
 
@@ -95,16 +104,22 @@ test('install.sh keeps every other program that has its name, and replaces only 
   expect(readlinkSync(`${path}.old.3`)).toBe('missing')
 })
 
-test.each(['latest', ''])('install.sh installs the newest release for NATS_VERSION=%s', async (version) => {
-  const {stdout} = await install(await serveReleases(), {NATS_VERSION: version})
-  expect(stdout).toContain('Installed nats 1.1.0 ')
-})
+test.each(['latest', ''])(
+  'install.sh installs the newest release for NATS_VERSION=%s',
+  async (version) => {
+    const {stdout} = await install(await serveReleases(), {NATS_VERSION: version})
+    expect(stdout).toContain('Installed nats 1.1.0 ')
+  },
+)
 
-test.each([[['1.0.0']], [['--dir', 'bin']], [['--help', '-x']], [['']]])('install.sh refuses %j', async (args) => {
-  const {stdout, stderr, code, path} = await install(await serveReleases(), {}, args)
-  expect(stderr).toMatch(/^install\.sh: unknown argument: .*\n\nUsage: /)
-  expect({stdout, code, exists: existsSync(path)}).toEqual({stdout: '', code: 2, exists: false})
-})
+test.each([[['1.0.0']], [['--dir', 'bin']], [['--help', '-x']], [['']]])(
+  'install.sh refuses %j',
+  async (args) => {
+    const {stdout, stderr, code, path} = await install(await serveReleases(), {}, args)
+    expect(stderr).toMatch(/^install\.sh: unknown argument: .*\n\nUsage: /)
+    expect({stdout, code, exists: existsSync(path)}).toEqual({stdout: '', code: 2, exists: false})
+  },
+)
 
 test('install.sh --help lists the variables, and installs nothing', async () => {
   const {stdout, stderr, code, path} = await install(await serveReleases(), {}, ['--help'])
@@ -114,16 +129,34 @@ test('install.sh --help lists the variables, and installs nothing', async () => 
 
 test('install.sh installs a given version in a given folder', async () => {
   const folder = join(temporaryFolder(), 'new')
-  const {stdout} = await install(await serveReleases(), {NATS_VERSION: 'v1.0.0', NATS_INSTALL_DIR: folder})
+  const {stdout} = await install(await serveReleases(), {
+    NATS_VERSION: 'v1.0.0',
+    NATS_INSTALL_DIR: folder,
+  })
   expect(stdout).toContain(`Installed nats 1.0.0 as ${folder}/nats.`)
   expect(stdout).toContain(`export PATH="${folder}:$PATH"`)
 })
 
 test.each([
-  ['a damaged download', {damaged: true}, {}, /damaged: its SHA-256 checksum is \w{64} instead of \w{64}\n$/],
+  [
+    'a damaged download',
+    {damaged: true},
+    {},
+    /damaged: its SHA-256 checksum is \w{64} instead of \w{64}\n$/,
+  ],
   ['another checksum than expected', {}, {NATS_SHA256: 'abc'}, /damaged: .* instead of abc\n$/],
-  ['a folder that cannot be created', {}, {NATS_INSTALL_DIR: '/dev/null/bin'}, /cannot write to .* NATS_INSTALL_DIR\n/],
-  ['a missing release', {}, {NATS_VERSION: '9.9.9'}, /cannot download http.*\/download\/v9\.9\.9\/SHA256SUMS\n$/],
+  [
+    'a folder that cannot be created',
+    {},
+    {NATS_INSTALL_DIR: '/dev/null/bin'},
+    /cannot write to .* NATS_INSTALL_DIR\n/,
+  ],
+  [
+    'a missing release',
+    {},
+    {NATS_VERSION: '9.9.9'},
+    /cannot download http.*\/download\/v9\.9\.9\/SHA256SUMS\n$/,
+  ],
 ])('install.sh installs nothing after %s', async (_, options, env, message) => {
   const {stdout, stderr, code, path} = await install(await serveReleases(options), env)
   expect(stderr).toMatch(message)
@@ -132,8 +165,10 @@ test.each([
 
 test('the action installs nats, and starts a server for later steps', async () => {
   const temporary = temporaryFolder()
-  const [paths, variables] = [join(temporary, 'paths'), join(temporary, 'variables')]
+  const paths = join(temporary, 'paths')
+  const variables = join(temporary, 'variables')
   const {runs} = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'))
+
   const env = {
     RUNNER_TEMP: temporary,
     GITHUB_ACTION_PATH: ROOT,
@@ -143,17 +178,30 @@ test('the action installs nats, and starts a server for later steps', async () =
     NATS_SERVER_BIN: (await installedServer('newest'))!,
     SERVER_FLAGS: '--jetstream --port 0',
   }
+
   const runStep = async (index: number, path = process.env.PATH) => {
-    const args = ['--noprofile', '--norc', '-eo', 'pipefail', '-c', `${runs.steps[index].run}\necho "background: $!"`]
-    const {stdout, stderr, code} = await startProgram('bash', args, {env: {...env, PATH: path}}).whole()
+    const args = [
+      '--noprofile',
+      '--norc',
+      '-eo',
+      'pipefail',
+      '-c',
+      `${runs.steps[index].run}\necho "background: $!"`,
+    ]
+
+    const {stdout, stderr, code} = await startProgram('bash', args, {
+      env: {...env, PATH: path},
+    }).whole()
     expect(code, stderr).toBe(0)
     return stdout
   }
+
   await runStep(0)
   const folder = readFileSync(paths, 'utf8').trim()
   const started = await runStep(1, `${folder}:${process.env.PATH}`)
   const server = Number(started.match(/background: (\d+)/)![1])
   atEnd(() => process.kill(server, 'SIGINT'))
+
   const [, url] = readFileSync(variables, 'utf8').match(/^NATS_URL=(nats:\S+)\n$/)!
   expect((await nats(`account info --server ${url} --json`)).code).toBe(0)
 })

@@ -19,7 +19,10 @@ const FOUNDATION = [
   'command',
 ]
 
-/** All other folders of src/lib are topics. These are the only imports between them; they must not form a cycle. */
+/**
+ * All other folders of src/lib are topics. These are the only imports between them; they must not
+ * form a cycle.
+ */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   bench: ['consumer', 'kv', 'object', 'service'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
@@ -37,7 +40,9 @@ const COMMANDS = API_TYPES + 1
 const SHELL = COMMANDS + 1
 
 const SRC = join(import.meta.dirname, '..', 'src')
-const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) => file.endsWith('.ts'))
+const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) =>
+  file.endsWith('.ts'),
+)
 
 /** The folder of a file in src/, and its layer. */
 function folderOf(file: string): {folder: string; layer: number} {
@@ -53,7 +58,9 @@ function folderOf(file: string): {folder: string; layer: number} {
 /** The files that a file imports, including types. */
 function importsOf(file: string): string[] {
   const text = readFileSync(join(SRC, file), 'utf8')
-  const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\()\s*'(\.[^']+)'/g)].map((match) => match[1]!)
+  const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\()\s*'(\.[^']+)'/g)].map(
+    (match) => match[1]!,
+  )
   return specifiers.map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
 }
 
@@ -67,6 +74,7 @@ function cyclesOf(graph: Map<string, string[]>): string[] {
     for (const next of graph.get(node) ?? []) visit(next, [...path, node])
     done.add(node)
   }
+
   for (const node of graph.keys()) visit(node, [])
   return cycles
 }
@@ -79,24 +87,34 @@ describe('layers', () => {
   test('only wire/ reaches past the public interface of nats.js', () => {
     const deepImport = /'@nats-io\/[\w-]+\/[^']+'/
     expect(
-      files.filter((file) => deepImport.test(readFileSync(join(SRC, file), 'utf8')) && !/^lib\/wire\//.test(file)),
+      files.filter(
+        (file) =>
+          deepImport.test(readFileSync(join(SRC, file), 'utf8')) && !/^lib\/wire\//.test(file),
+      ),
     ).toEqual([])
   })
 
   test('only platform.ts depends on the operating system, the home folder and how files are renamed', () => {
     const platformCode = /\bprocess\.platform\b|\bhomedir\(|\benv\.HOME\b|\brename(Sync)?\(/
-    expect(files.filter((file) => platformCode.test(readFileSync(join(SRC, file), 'utf8')))).toEqual([
-      'lib/os/platform.ts',
-    ])
+    expect(
+      files.filter((file) => platformCode.test(readFileSync(join(SRC, file), 'utf8'))),
+    ).toEqual(['lib/os/platform.ts'])
   })
 
   test('folders import only from earlier layers, and topics only from the topics they may use', () => {
     const isAllowed = (file: string, imported: string) => {
       // This command prints and installs the scripts of completion.
       if (file === 'commands/completion.ts' && imported.startsWith('completion/')) return true
-      const [from, to] = [folderOf(file), folderOf(imported)]
-      return from.folder === to.folder || to.layer < from.layer || TOPIC_IMPORTS[from.folder]?.includes(to.folder)
+
+      const from = folderOf(file)
+      const to = folderOf(imported)
+      return (
+        from.folder === to.folder ||
+        to.layer < from.layer ||
+        TOPIC_IMPORTS[from.folder]?.includes(to.folder)
+      )
     }
+
     const wrong = files.flatMap((file) =>
       importsOf(file)
         .filter((imported) => !isAllowed(file, imported))
@@ -112,8 +130,10 @@ describe('layers', () => {
 })
 
 describe('requests that can remove something', () => {
-  const containing = (pattern: RegExp) => files.filter((file) => pattern.test(withoutComments(file))).sort()
-  const withoutComments = (file: string) => readFileSync(join(SRC, file), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
+  const containing = (pattern: RegExp) =>
+    files.filter((file) => pattern.test(withoutComments(file))).sort()
+  const withoutComments = (file: string) =>
+    readFileSync(join(SRC, file), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
 
   test('exist in one file, which requires an announcement', () => {
     const ofStreams = /STREAM\.(CREATE|UPDATE|DELETE|PURGE|RESTORE|MSG\.DELETE|PEER\.)/

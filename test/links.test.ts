@@ -21,7 +21,10 @@ test('links between the pages have existing targets', () => {
     [...readFileSync(join(ROOT, page), 'utf8').matchAll(/\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)/g)]
       .filter(([, path, anchor]) => {
         const target = path ? join(ROOT, dirname(page), path) : join(ROOT, page)
-        return !existsSync(target) || (anchor && !anchorsOf(readFileSync(target, 'utf8')).includes(anchor))
+        return (
+          !existsSync(target) ||
+          (anchor && !anchorsOf(readFileSync(target, 'utf8')).includes(anchor))
+        )
       })
       .map(([link]) => `${page}: ${link}`),
   )

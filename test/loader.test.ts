@@ -17,7 +17,9 @@ const DONE = {stdout: 'No known contexts\n', stderr: '', code: 0}
 const contextLs = (place: string) => nats('context ls', {env: {NODE_COMPILE_CACHE: place}})
 /** The code cache of `context ls`. */
 function packBelow(place: string): string {
-  const [build] = readdirSync(join(place, 'nats')).filter((name) => name.startsWith(process.version))
+  const [build] = readdirSync(join(place, 'nats')).filter((name) =>
+    name.startsWith(process.version),
+  )
   return join(place, 'nats', build!, 'context.ls')
 }
 const LONG_AGO = new Date(Date.now() - 40 * 86_400_000)
@@ -73,11 +75,13 @@ describe('the code cache', () => {
       'nats/v20.1.0-x64',
       'nats/v20.1.0-x64-0123456789abcdef.bak',
     ]
+
     for (const folder of [old, ...others.map((name) => join(place, name))]) {
       mkdirSync(folder, {recursive: true})
       writeFileSync(join(folder, 'file'), '')
       utimesSync(folder, LONG_AGO, LONG_AGO)
     }
+
     const linked = join(place, 'nats', 'v20.1.0-x64-fedcba9876543210')
     symlinkSync(join(place, 'notes'), linked)
 

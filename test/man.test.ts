@@ -38,6 +38,7 @@ test('groff prints commands unchanged, without warnings', async ({skip}) => {
 
 test('man shows a page', async ({skip}) => {
   if (!man) return skip(missing('man'))
+
   const env = {...process.env, MANWIDTH: '80', LC_ALL: 'C.UTF-8'}
   const {stdout, stderr} = await execute(man, ['-l', join(folder, 'nats-kv-del.1')], {env})
   expect(stderr).toBe('')

@@ -25,7 +25,9 @@ const DEAD_LETTER = [
 
 test('the index links to every page', () => {
   const index = readPage('README.md')
-  const pages = readdirSync(join(ROOT, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md')
+  const pages = readdirSync(join(ROOT, 'docs')).filter(
+    (name) => name.endsWith('.md') && name !== 'README.md',
+  )
   expect(pages.filter((name) => !index.includes(`](${name})`))).toEqual([])
 })
 
@@ -37,12 +39,14 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
     cwd: temporaryFolder(),
     env: {
       TERM: 'xterm',
-      // Also applies to the shell that one of the blocks opens. The empty prompt keeps lines of output whole.
+      // Also applies to the shell that one of the blocks opens. The empty prompt keeps lines of
+      // output whole.
       PROMPT_COMMAND: 'echo "exit code $?"; PS1=',
       NATS_SERVER_BIN: (await installedServer('newest'))!,
       PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
     },
   })
+
   const codes = () => terminal.stdout().match(/exit code \d+/g) ?? []
   const examples = readExamples(readPage('quick-start.md'))
   expect(examples.filter(({shown}) => shown.length > 0)).not.toEqual([])
@@ -51,7 +55,8 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
   for (const {commands, shown} of examples) {
     const message = commands.join('\n')
     const start = terminal.stdout().length
-    const output = () => stripVTControlCharacters(terminal.stdout().slice(start)).replace(/exit code \d+\s*?\n/g, '')
+    const output = () =>
+      stripVTControlCharacters(terminal.stdout().slice(start)).replace(/exit code \d+\s*?\n/g, '')
     terminal.write(`${commands.join('\r')}\r`)
     count += commands.length
 
@@ -96,6 +101,9 @@ test('the session of shell.md prints what it shows', async () => {
   for (const step of steps) {
     const [command, ...shown] = step.split('\n')
     const {stdout, stderr, code} = await nats('shell', {stdin: `${command}\n`})
-    expect({code, missing: findMissingLines(shown, stdout + stderr)}, command).toEqual({code: 0, missing: []})
+    expect({code, missing: findMissingLines(shown, stdout + stderr)}, command).toEqual({
+      code: 0,
+      missing: [],
+    })
   }
 })

@@ -7,25 +7,43 @@ import {type Client, connectTo, type Inbox, until} from './support/servers/clien
 import {startServer} from './support/servers/server.ts'
 import {startSystem} from './support/servers/system.ts'
 
-// The schemas are generated from types, which may be wrong. These tests compare them with three versions of the real
-// server.
+// The schemas are generated from types, which may be wrong. These tests compare them with three
+// versions of the real server.
 
 const API = 'io.nats.jetstream.api.v1'
 const JETSTREAM = 'io.nats.jetstream.advisory.v1'
 const SECOND = 1_000_000_000
 const LATER = '2126-01-02T03:04:05Z'
-const CONSUMER = {durable_name: 'C', ack_policy: 'explicit', max_deliver: 3, ack_wait: SECOND, sample_freq: '100'}
-const PINNED = {priority_groups: ['G'], priority_policy: 'pinned_client', priority_timeout: 60 * SECOND}
+const CONSUMER = {
+  durable_name: 'C',
+  ack_policy: 'explicit',
+  max_deliver: 3,
+  ack_wait: SECOND,
+  sample_freq: '100',
+}
+const PINNED = {
+  priority_groups: ['G'],
+  priority_policy: 'pinned_client',
+  priority_timeout: 60 * SECOND,
+}
 
 /**
- * Requests to the JetStream API by the common name of their schemas, with the server version (2.x) that introduced
- * them.
+ * Requests to the JetStream API by the common name of their schemas, with the server version (2.x)
+ * that introduced them.
  */
 const REQUESTS: [name: string, subject: string, body?: object, since?: number][] = [
   ['account_info', 'INFO'],
-  ['stream_create', 'STREAM.CREATE.S', {name: 'S', subjects: ['s.*'], max_msgs: 1000, metadata: {a: 'b'}}],
+  [
+    'stream_create',
+    'STREAM.CREATE.S',
+    {name: 'S', subjects: ['s.*'], max_msgs: 1000, metadata: {a: 'b'}},
+  ],
   ['stream_create', 'STREAM.CREATE.M', {name: 'M', mirror: {name: 'S', filter_subject: 's.*'}}, 10],
-  ['stream_create', 'STREAM.CREATE.T', {name: 'T', sources: [{name: 'S', opt_start_seq: 1}], max_age: SECOND}],
+  [
+    'stream_create',
+    'STREAM.CREATE.T',
+    {name: 'T', sources: [{name: 'S', opt_start_seq: 1}], max_age: SECOND},
+  ],
   ['pub_ack', 's.a'],
   ['pub_ack', 's.b'],
   ['stream_update', 'STREAM.UPDATE.S', {name: 'S', subjects: ['s.>'], placement: {cluster: ''}}],
@@ -67,7 +85,8 @@ class Checker {
   }
 }
 
-const typesIn = ({messages}: Inbox) => messages.map((message) => message.json<{type?: string}>().type)
+const typesIn = ({messages}: Inbox) =>
+  messages.map((message) => message.json<{type?: string}>().type)
 
 const CONFIG = `
   system_account: SYS
@@ -87,7 +106,8 @@ test.each([
 ] as const)('requests, responses and events are valid: server %s', async (version, minor) => {
   const {url, nats} = await startServer({version, jetstream: true, config: CONFIG})
   const as = (user: string) => url.replace('://', `://${user}:p@`)
-  const [app, sys] = [await connectTo(as('app')), await connectTo(as('sys'))]
+  const app = await connectTo(as('app'))
+  const sys = await connectTo(as('sys'))
   const events = await app.listen('$JS.EVENT.>')
   const accountEvents = await sys.listen('$SYS.ACCOUNT.>')
   const latency = await app.listen('latency')
@@ -100,25 +120,37 @@ test.each([
     const answer = await app.nc.request(full, body && JSON.stringify(body), {timeout: 30_000})
     check(subject, answer.json(), `${API}.${name}_response`)
   }
+
   const varz = await sys.nc.request('$SYS.REQ.SERVER.PING.VARZ', '', {timeout: 30_000})
   check('VARZ', varz.json<{data: object}>().data, 'io.nats.server.monitor.v1.varz')
 
   await acknowledge(app, minor >= 11 ? PINNED : {})
   await until(() => typesIn(events).includes(`${JETSTREAM}.max_deliver`))
-  if (minor >= 11) check('UNPIN', await app.api('CONSUMER.UNPIN.S.D', {group: 'G'}), `${API}.consumer_unpin_response`)
+  if (minor >= 11) {
+    check(
+      'UNPIN',
+      await app.api('CONSUMER.UNPIN.S.D', {group: 'G'}),
+      `${API}.consumer_unpin_response`,
+    )
+  }
+
   const options = {env: {NATS_URL: as('app')}, cwd: temporaryFolder()}
   const script = 'nats stream backup S b && nats stream rm S -f && nats stream restore b'
   const {code, stderr} = await nats.shell(script, options)
   expect(code, stderr).toBe(0)
   app.nc.subscribe('help', {callback: (_, message) => void message.respond('yes')})
   await app.nc.flush()
+
   const other = await connectTo(as('other'))
   await other.nc.request('help', '', {timeout: 30_000})
   await other.nc.close()
 
   const expected = ['api_audit', 'stream_action', 'consumer_action', 'nak', 'terminated']
   expected.push('snapshot_create', 'snapshot_complete', 'restore_create', 'restore_complete')
-  if (minor >= 11) expected.push('consumer_pause', 'consumer_group_pinned', 'consumer_group_unpinned')
+  if (minor >= 11) {
+    expected.push('consumer_pause', 'consumer_group_pinned', 'consumer_group_unpinned')
+  }
+
   await expect
     .poll(() => typesIn(events))
     .toEqual(expect.arrayContaining(expected.map((name) => `${JETSTREAM}.${name}`)))
@@ -130,25 +162,42 @@ test.each([
   expect(seen).toContain('io.nats.server.advisory.v1.account_connections')
 })
 
-/** Receives a message for each possible outcome: acknowledged, rejected, terminated and never acknowledged. */
+/**
+ * Receives a message for each possible outcome: acknowledged, rejected, terminated and never
+ * acknowledged.
+ */
 async function acknowledge(app: Client, group: object): Promise<void> {
   await app.storeNumbers('s.a', 3)
-  const answered = await take(app, {durable_name: 'D', ack_policy: 'explicit', sample_freq: '100', ...group}, 3)
+  const answered = await take(
+    app,
+    {durable_name: 'D', ack_policy: 'explicit', sample_freq: '100', ...group},
+    3,
+  )
   for (const [i, answer] of ['+ACK', '-NAK', '+TERM'].entries()) answered[i]!.respond(answer)
-  await take(app, {durable_name: 'E', ack_policy: 'explicit', max_deliver: 1, ack_wait: SECOND / 10}, 1)
+
+  await take(
+    app,
+    {durable_name: 'E', ack_policy: 'explicit', max_deliver: 1, ack_wait: SECOND / 10},
+    1,
+  )
 }
 
 /**
- * Receives at least this many messages. It requests more than exist, because old servers notice the last delivery only
- * when they would deliver again.
+ * Receives at least this many messages. It requests more than exist, because old servers notice the
+ * last delivery only when they would deliver again.
  */
-async function take(app: Client, config: {[field: string]: unknown}, count: number): Promise<Msg[]> {
+async function take(
+  app: Client,
+  config: {[field: string]: unknown},
+  count: number,
+): Promise<Msg[]> {
   const name = config.durable_name
   await app.api(`CONSUMER.DURABLE.CREATE.S.${name}`, {stream_name: 'S', config})
   const inbox = await app.listen(`_INBOX.${name}`)
   const group = config.priority_groups ? {group: 'G'} : {}
   const request = JSON.stringify({batch: 100, expires: 60 * SECOND, ...group})
   app.nc.publish(`$JS.API.CONSUMER.MSG.NEXT.S.${name}`, request, {reply: `_INBOX.${name}`})
+
   const delivered = () => inbox.messages.filter(({reply}) => reply)
   await until(() => delivered().length >= count)
   return delivered()
@@ -156,7 +205,8 @@ async function take(app: Client, config: {[field: string]: unknown}, count: numb
 
 test('events about leaders are valid', async () => {
   const {url, appUrl} = await startSystem()
-  const [app, sys] = [await connectTo(appUrl), await connectTo(url)]
+  const app = await connectTo(appUrl)
+  const sys = await connectTo(url)
   const inboxes = [await app.listen('$JS.EVENT.>'), await sys.listen('$JS.EVENT.>')]
   const {check, checkAll, faults} = new Checker()
 
@@ -168,7 +218,9 @@ test('events about leaders are valid', async () => {
   await stepDown(app, 'stream', 'STREAM.LEADER.STEPDOWN.S')
   await stepDown(sys, 'meta', 'META.LEADER.STEPDOWN')
 
-  const expected = ['consumer', 'stream', 'domain'].map((name) => `${JETSTREAM}.${name}_leader_elected`)
+  const expected = ['consumer', 'stream', 'domain'].map(
+    (name) => `${JETSTREAM}.${name}_leader_elected`,
+  )
   await expect.poll(() => inboxes.flatMap(typesIn)).toEqual(expect.arrayContaining(expected))
   for (const inbox of inboxes) checkAll(inbox)
   expect(faults).toEqual([])

@@ -39,12 +39,17 @@ test('the session in the README shows the real output', async () => {
     NATS_SERVER_BIN: (await installedServer('newest'))!,
     PATH: [dirname(process.execPath), process.env.PATH].join(delimiter),
   }
-  writeFileSync(join(cwd, 'package.json'), JSON.stringify({scripts: {test: 'nats kv get RATES CHF'}}))
+  writeFileSync(
+    join(cwd, 'package.json'),
+    JSON.stringify({scripts: {test: 'nats kv get RATES CHF'}}),
+  )
   expect(await nats.shell(PREPARATION, {cwd, env})).toMatchObject({code: 0})
 
   const [, session = ''] = /```console\n(.*?)\n```/s.exec(README)!
   const lines = session.replace(/\d{4}-\d\d-\d\d [\d:]{8}/g, '<time>').split('\n')
-  const steps = readSteps(lines.map((line) => `    ${line}`)).filter((part) => typeof part !== 'string')
+  const steps = readSteps(lines.map((line) => `    ${line}`)).filter(
+    (part) => typeof part !== 'string',
+  )
   expect(steps.length).toBeGreaterThan(3)
 
   for (const {command, output} of steps) {

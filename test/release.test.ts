@@ -7,7 +7,8 @@ import {renderSbom} from '../scripts/sbom.mjs'
 import {temporaryFolder} from './support/lifetime.ts'
 import {ROOT} from './support/program/build.ts'
 
-// The steps of a release, with text files in place of packages. `npm run release:rehearse` uses real ones.
+// The steps of a release, with text files in place of packages. `npm run release:rehearse` uses
+// real ones.
 
 const CHANGELOG =
   '# Changes\n\n## 1.2.30\n\nLater.\n\n## 1.2.3\n\n### New\n\n[Apply](docs/apply.md).\n\n## 1.2.2\n\nOld.\n'
@@ -19,10 +20,19 @@ function createProject(version: string, targets = LINUX) {
   writeFileSync(join(folder, 'package.json'), JSON.stringify({version}))
   writeFileSync(join(folder, 'CHANGELOG.md'), CHANGELOG)
   writeFileSync(join(folder, 'install.sh'), '')
+
   for (const target of targets) {
     const built = join(folder, 'built', target)
-    const names = [`nats-${version}-${target}.tar.gz`, `nats-${version}-npm.tgz`, `nats-${version}.cdx.json`]
-    if (/^linux-\w+$/.test(target)) names.push(`nats_${version}_${target.replace('linux-', '')}.deb`)
+    const names = [
+      `nats-${version}-${target}.tar.gz`,
+      `nats-${version}-npm.tgz`,
+      `nats-${version}.cdx.json`,
+    ]
+
+    if (/^linux-\w+$/.test(target)) {
+      names.push(`nats_${version}_${target.replace('linux-', '')}.deb`)
+    }
+
     mkdirSync(built, {recursive: true})
     for (const name of names) writeFileSync(join(built, name), target)
     writeChecksums(built)
@@ -32,7 +42,13 @@ function createProject(version: string, targets = LINUX) {
   const tools = temporaryFolder()
   const recorder = '#!/bin/sh\necho "$*" >> "$0.args"\n/bin/cat >> "$0.stdin"\n'
   for (const name of ['gh', 'docker']) writeFileSync(join(tools, name), recorder, {mode: 0o755})
-  const env = {PATH: tools, GH_TOKEN: crypto.randomUUID(), GITHUB_ACTOR: 'me', GITHUB_REPOSITORY: 'Acme/nats'}
+  const env = {
+    PATH: tools,
+    GH_TOKEN: crypto.randomUUID(),
+    GITHUB_ACTOR: 'me',
+    GITHUB_REPOSITORY: 'Acme/nats',
+  }
+
   return {
     folder,
     readRecord: (name: string) => readFileSync(join(tools, name), 'utf8'),
@@ -84,7 +100,9 @@ describe('release:gather', () => {
 
   test('refuses a release without a Linux system', () => {
     const {run, folder} = createProject('1.2.3', LINUX.slice(1))
-    expect(run('gather', 'built').stderr).toContain('lacks nats-1.2.3-linux-amd64.tar.gz, nats_1.2.3_amd64.deb')
+    expect(run('gather', 'built').stderr).toContain(
+      'lacks nats-1.2.3-linux-amd64.tar.gz, nats_1.2.3_amd64.deb',
+    )
     expect(existsSync(join(folder, 'packages'))).toBe(false)
   })
 
@@ -121,11 +139,17 @@ describe('release:publish', () => {
 
 test('the bill of materials lists the runtime and each bundled package once', () => {
   const bundledPackages = JSON.parse(readFileSync(join(ROOT, 'dist', 'bundled.json'), 'utf8'))
-  const sbom = JSON.parse(renderSbom({version: '1.2.3', date: new Date(), bundledPackages, bunVersion: '1.5.0'}))
+  const sbom = JSON.parse(
+    renderSbom({version: '1.2.3', date: new Date(), bundledPackages, bunVersion: '1.5.0'}),
+  )
   const purls: string[] = sbom.components.map(({purl}: {purl: string}) => purl)
-  const {version} = JSON.parse(readFileSync(join(ROOT, 'node_modules/@nats-io/nats-core/package.json'), 'utf8'))
+  const {version} = JSON.parse(
+    readFileSync(join(ROOT, 'node_modules/@nats-io/nats-core/package.json'), 'utf8'),
+  )
 
-  expect(purls).toEqual(expect.arrayContaining(['pkg:npm/bun@1.5.0', `pkg:npm/%40nats-io/nats-core@${version}`]))
+  expect(purls).toEqual(
+    expect.arrayContaining(['pkg:npm/bun@1.5.0', `pkg:npm/%40nats-io/nats-core@${version}`]),
+  )
   expect(purls.filter((purl) => /vitest|esbuild/.test(purl))).toEqual([])
   expect(new Set(purls).size).toBe(purls.length)
 })

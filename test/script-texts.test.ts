@@ -5,7 +5,8 @@ import {temporaryFolder} from './support/lifetime.ts'
 import {NOWHERE} from './support/servers/nowhere.ts'
 import {startServer} from './support/servers/server.ts'
 
-// Scripts written for the Go client search its output for these texts. The text around them may differ.
+// Scripts written for the Go client search its output for these texts. The text around them may
+// differ.
 
 const {nats} = await startServer({jetstream: true})
 const home = temporaryFolder()
@@ -35,12 +36,18 @@ test.each([
   ['consumer rm ORDERS WORKERS --force', 'consumer not found (10014)'],
   ['consumer info ORDER WORKER', 'stream not found (10059)'],
 
-  ['stream add OTHER --subjects orders.new --defaults', 'subjects overlap with an existing stream (10065)'],
+  [
+    'stream add OTHER --subjects orders.new --defaults',
+    'subjects overlap with an existing stream (10065)',
+  ],
   [
     'stream add ORDERS --subjects other --defaults',
     'stream name already in use with a different configuration (10058)',
   ],
-  ['stream add R3 --subjects r3 --replicas 3 --defaults', 'replicas > 1 not supported in non-clustered mode (10074)'],
+  [
+    'stream add R3 --subjects r3 --replicas 3 --defaults',
+    'replicas > 1 not supported in non-clustered mode (10074)',
+  ],
   ['stream get ORDERS 99', 'no message found (10037)'],
   ['consumer next ORDERS WORKER --timeout 200ms', 'no message received'],
   ['consumer next ORDERS WORKER --timeout 200ms', 'timeout'],
@@ -54,9 +61,15 @@ test.each([
   ['object get FILE name', 'bucket not found'],
   ['object get FILES name', 'object not found'],
 
-  ['publish orders.new text --jetstream --header Nats-Expected-Last-Sequence:9', 'wrong last sequence: 0'],
+  [
+    'publish orders.new text --jetstream --header Nats-Expected-Last-Sequence:9',
+    'wrong last sequence: 0',
+  ],
   ['publish nobody text --jetstream', 'no response from stream'],
-  [['publish', 'orders.new', 'x'.repeat(200), '--jetstream'], 'message size exceeds maximum allowed (10054)'],
+  [
+    ['publish', 'orders.new', 'x'.repeat(200), '--jetstream'],
+    'message size exceeds maximum allowed (10054)',
+  ],
   [['publish', 'large', '{{ Random 2000000 2000000 }}'], 'maximum payload exceeded'],
   ['request nobody text', 'No responders are available'],
   ['service info nobody', 'no service instances found'],

@@ -4,7 +4,11 @@ import {expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
 import type {Output} from '../src/help/help-json.ts'
 import {createAuthFixture} from './support/fixtures/auth-examples.ts'
-import {createExampleData, createFileContent, writeExampleFiles} from './support/fixtures/examples.ts'
+import {
+  createExampleData,
+  createFileContent,
+  writeExampleFiles,
+} from './support/fixtures/examples.ts'
 import {temporaryFolder} from './support/lifetime.ts'
 import {index, ROOT} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
@@ -13,7 +17,9 @@ import {NOWHERE} from './support/servers/nowhere.ts'
 import {accountsConfig, createAccountPicker, startServer} from './support/servers/server.ts'
 import {SYSTEM, startSystem} from './support/servers/system.ts'
 
-const SHAPES: {[id: string]: Output[]} = JSON.parse(readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'))
+const SHAPES: {[id: string]: Output[]} = JSON.parse(
+  readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'),
+)
 
 /** Command lines that together print every kind of JSON. */
 const COMMANDS = [
@@ -288,10 +294,12 @@ test('commands print the JSON that their types declare (npm run generate)', asyn
     const found = mismatchesOf(idOf(line), await run(line))
     if (found.length > 0) problems[line] = found
   }
+
   const waiting = COMMANDS.filter((line) => !DISRUPTIVE.test(line))
   const work = async () => {
     for (let line = waiting.shift(); line; line = waiting.shift()) await check(line)
   }
+
   await Promise.all(Array.from({length: AT_A_TIME}, work))
   for (const line of COMMANDS.filter((line) => DISRUPTIVE.test(line))) await check(line)
   await close()
@@ -312,6 +320,7 @@ async function openWorlds() {
     startSystem({clusters: {C1: 3, C2: 1}, config: (name) => `server_name: ${name}`}),
     createAuthFixture(),
   ])
+
   const nextAccount = createAccountPicker(server)
   const shared = nextAccount().url
   const populations = await Promise.all([
@@ -327,17 +336,21 @@ async function openWorlds() {
       const {stdout, stderr} = await nats.on(() => url).shell(line, {home, cwd: home, env})
       return stdout || JSON.stringify(stderr)
     }
+
     if (line.startsWith('nats auth ')) {
       cpSync(auth.home, home, {recursive: true})
       return execute(auth.server.url)
     }
+
     const isSystem = SYSTEM.test(line)
     const url = isSystem ? system.url : WRITES.test(line) ? nextAccount().url : shared
     writeExampleFiles(home, url)
     if (isSystem || url === shared) return execute(url)
+
     const stop = await createExampleData(url, createFileContent(line))
     return execute(url).finally(stop)
   }
+
   return {run, close: () => Promise.all(populations.map((stop) => stop()))}
 }
 
@@ -351,8 +364,12 @@ function mismatchesOf(id: string, stdout: string): string[] {
         .trimEnd()
         .split('\n')
         .map((text) => JSON.parse(text))
+
   const shapes = SHAPES[id]!.filter(({lines = false}) => lines !== isWhole).map(({shape}) => shape)
-  if (shapes.length === 0) return [`it prints ${isWhole ? 'a value' : 'lines'}, which its types do not declare`]
+  if (shapes.length === 0) {
+    return [`it prints ${isWhole ? 'a value' : 'lines'}, which its types do not declare`]
+  }
+
   return values.flatMap((value) => {
     const found = shapes.map((shape) => compare(value, shape, ''))
     return found.find((one) => one.length === 0) ?? found[0]!
@@ -360,19 +377,24 @@ function mismatchesOf(id: string, stdout: string): string[] {
 }
 
 /**
- * Lists the differences between a value and a shape, such as `.config.name: string instead of number`. Null matches
- * every shape.
+ * Lists the differences between a value and a shape, such as
+ * `.config.name: string instead of number`. Null matches every shape.
  */
 function compare(value: unknown, shape: unknown, path: string): string[] {
   if (shape === 'any' || value === null) return []
   if (shape === undefined) return [`${path}: not declared`]
-  if (Array.isArray(value) && Array.isArray(shape))
+  if (Array.isArray(value) && Array.isArray(shape)) {
     return value.flatMap((one, i) => compare(one, shape[0], `${path}[${i}]`))
-  const isObject = (one: unknown): one is {[name: string]: unknown} => typeof one === 'object' && !Array.isArray(one)
-  if (isObject(value) && isObject(shape))
+  }
+
+  const isObject = (one: unknown): one is {[name: string]: unknown} =>
+    typeof one === 'object' && !Array.isArray(one)
+  if (isObject(value) && isObject(shape)) {
     return Object.entries(value).flatMap(([name, member]) =>
       compare(member, shape[name] ?? shape['*'], `${path}.${name}`),
     )
+  }
+
   const typeOf = (one: unknown) => (Array.isArray(one) ? 'array' : typeof one)
   const declared = typeof shape === 'string' ? shape : typeOf(shape)
   return typeOf(value) === declared ? [] : [`${path}: ${typeOf(value)} instead of ${declared}`]

@@ -12,16 +12,23 @@ import {ROOT} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 import {startServer, type TestServer} from './support/servers/server.ts'
 
-// Runs the main commands in environments that could break the whole program: the newest Node, the newest nats.js, older
-// servers, and an installation from the packed tarball.
+// Runs the main commands in environments that could break the whole program: the newest Node, the
+// newest nats.js, older servers, and an installation from the packed tarball.
 
 async function mainPath(url: string, installation: {node?: string; bin?: string}) {
   const options = {...installation, home: temporaryFolder()}
 
   const version = await nats('--version', options)
-  expect(version).toMatchObject({code: 0, stderr: '', stdout: expect.stringMatching(/^v\d+\.\d+\.\d+(-\S+)?\n$/)})
+  expect(version).toMatchObject({
+    code: 0,
+    stderr: '',
+    stdout: expect.stringMatching(/^v\d+\.\d+\.\d+(-\S+)?\n$/),
+  })
 
-  const saved = await nats(['context', 'add', 'here', '--server', url, '--description', 'smoke', '--select'], options)
+  const saved = await nats(
+    ['context', 'add', 'here', '--server', url, '--description', 'smoke', '--select'],
+    options,
+  )
   expect(saved.code).toBe(0)
   expect(saved.stdout).toContain('Connection: OK')
   const explained = await nats('context explain --connect --json', options)
@@ -68,18 +75,33 @@ function withNewestNatsJs(): string {
   const folder = copyProject()
   const newest = join(folder, 'newest')
   const packages = ['nats-core', 'transport-node'].map((name) => `@nats-io/${name}@latest`)
-  npm(['install', '--prefix', newest, '--no-save', '--ignore-scripts', '--no-audit', '--no-fund', ...packages])
+  npm([
+    'install',
+    '--prefix',
+    newest,
+    '--no-save',
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    ...packages,
+  ])
+
   const sources = [
     join(newest, 'node_modules', '@nats-io'),
     join(ROOT, 'node_modules', '@nats-io'),
     join(ROOT, 'node_modules'),
   ]
+
   for (const source of sources) {
     const target = join(folder, 'node_modules', source.endsWith('@nats-io') ? '@nats-io' : '')
     mkdirSync(target, {recursive: true})
-    for (const name of readdirSync(source))
-      if (!existsSync(join(target, name))) symlinkSync(join(source, name), join(target, name), 'junction')
+    for (const name of readdirSync(source)) {
+      if (!existsSync(join(target, name))) {
+        symlinkSync(join(source, name), join(target, name), 'junction')
+      }
+    }
   }
+
   return folder
 }
 
@@ -93,7 +115,13 @@ describe('installed from the packed tarball', () => {
     const packed = packNpm(prefix)
     const files = packed.files.map(({path}) => path)
     expect(files).toEqual(
-      expect.arrayContaining(['LICENSE', 'README.md', 'bin/nats.js', 'dist/main.cjs', 'dist/THIRD-PARTY.txt']),
+      expect.arrayContaining([
+        'LICENSE',
+        'README.md',
+        'bin/nats.js',
+        'dist/main.cjs',
+        'dist/THIRD-PARTY.txt',
+      ]),
     )
     expect(files.filter((path) => /^(src|test|scripts|node_modules)\//.test(path))).toEqual([])
 
@@ -101,9 +129,13 @@ describe('installed from the packed tarball', () => {
     npm(['install', '--global', '--prefix', prefix, ...plain, join(prefix, packed.filename)])
     const modules = join(prefix, isWindows ? '' : 'lib', 'node_modules')
     expect(readdirSync(modules)).toEqual([dirname(packed.name)])
+
     const published = JSON.parse(readFileSync(join(modules, packed.name, 'package.json'), 'utf8'))
     expect(published).not.toHaveProperty('scripts')
-    if (!isWindows) expect(existsSync(join(prefix, 'share', 'man', 'man1', 'nats-stream-add.1'))).toBe(true)
+    if (!isWindows) {
+      expect(existsSync(join(prefix, 'share', 'man', 'man1', 'nats-stream-add.1'))).toBe(true)
+    }
+
     await mainPath((await startServer()).url, {bin: join(modules, packed.name, 'bin', 'nats.js')})
   })
 })

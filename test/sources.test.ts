@@ -3,7 +3,9 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 
 const SRC = join(import.meta.dirname, '..', 'src')
-const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) => file.endsWith('.ts'))
+const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) =>
+  file.endsWith('.ts'),
+)
 
 /** Lines of code that match, without comments, as `file: line`. */
 function lines(pattern: RegExp, besides = /^$/): string[] {
@@ -23,7 +25,9 @@ test('literals have one member a line: none is spread into another to save lines
 })
 
 test('comments are no wider than the code, which the formatter limits', () => {
-  const tooWide = files.filter((file) => /^(?=.{121}) *(\/\/|\*|\/\*)/m.test(readFileSync(join(SRC, file), 'utf8')))
+  const tooWide = files.filter((file) =>
+    /^(?=.{121}) *(\/\/|\*|\/\*)/m.test(readFileSync(join(SRC, file), 'utf8')),
+  )
   expect(tooWide).toEqual([])
 })
 
@@ -39,13 +43,20 @@ test('long lists are not spread into arguments, whose number is limited', () => 
   expect(lines(/Math\.(max|min)\(\.\.\./)).toEqual([])
 })
 
-// All terminal output must pass the sanitizer in lib/output (test/hostile.test.ts). These functions would bypass it.
+// All terminal output must pass the sanitizer in lib/output (test/hostile.test.ts). These functions
+// would bypass it.
 test.each([
-  ['writes to stdout or stderr', /process\.(stdout|stderr)|\bconsole\.|writeSync\([12]\b|\/dev\/tty|\bfd: ?[12]\b/],
+  [
+    'writes to stdout or stderr',
+    /process\.(stdout|stderr)|\bconsole\.|writeSync\([12]\b|\/dev\/tty|\bfd: ?[12]\b/,
+  ],
   ['has escape codes', /\\u001b|\\x1b|\\033|\\e\[/i],
   ['checks for a terminal', /\bisatty\b|\bisTTY\b|node:tty|NO_COLOR|FORCE_COLOR/],
   ['creates text that is printed without sanitizing', /\b(extends|new) Span\b/],
-  ['draws colours, tables or questions', /from '(chalk|cli-table3|string-width)'|import\('(chalk|@inquirer)/],
+  [
+    'draws colours, tables or questions',
+    /from '(chalk|cli-table3|string-width)'|import\('(chalk|@inquirer)/,
+  ],
 ])('nothing but lib/output %s', (_, pattern) => {
   expect(lines(pattern, /^lib\/output\//)).toEqual([])
 })

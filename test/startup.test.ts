@@ -9,15 +9,24 @@ import {startServer} from './support/servers/server.ts'
 const {nats, url} = await startServer({jetstream: true})
 const {createStream, api} = await connectTo(url)
 await createStream('ORDERS')
-await api('CONSUMER.CREATE.ORDERS.C', {stream_name: 'ORDERS', config: {name: 'C', durable_name: 'C'}})
+await api('CONSUMER.CREATE.ORDERS.C', {
+  stream_name: 'ORDERS',
+  config: {name: 'C', durable_name: 'C'},
+})
 
 /** The modules of Node that a command loads, without those that Node itself needs to start. */
 async function modulesOf(line: string): Promise<string[]> {
   const folder = temporaryFolder()
-  const [list, preload] = [join(folder, 'list'), join(folder, 'preload.cjs')]
-  const names = "process.moduleLoadList.slice(known).map((name) => name.replace(/^NativeModule /, '')).join('\\n')"
+  const list = join(folder, 'list')
+  const preload = join(folder, 'preload.cjs')
+  const names =
+    "process.moduleLoadList.slice(known).map((name) => name.replace(/^NativeModule /, '')).join('\\n')"
   const write = `require('fs').writeFileSync(${JSON.stringify(list)}, ${names})`
-  writeFileSync(preload, `const known = process.moduleLoadList.length; process.on('exit', () => ${write})`)
+  writeFileSync(
+    preload,
+    `const known = process.moduleLoadList.length; process.on('exit', () => ${write})`,
+  )
+
   const {code, stderr} = await nats(line, {env: {NODE_OPTIONS: `--require=${preload}`}})
   expect(code, stderr).toBe(0)
   return readFileSync(list, 'utf8').split('\n')
@@ -39,7 +48,17 @@ async function codeOf(line: string): Promise<{files: number; size: number}> {
 }
 
 /** Modules that take one to ten milliseconds to load. */
-const SLOW = ['tls', 'crypto', 'dns', 'fs/promises', 'readline', 'child_process', 'http', 'https', 'worker_threads']
+const SLOW = [
+  'tls',
+  'crypto',
+  'dns',
+  'fs/promises',
+  'readline',
+  'child_process',
+  'http',
+  'https',
+  'worker_threads',
+]
 const slowOf = (modules: string[]) => modules.filter((name) => SLOW.includes(name))
 
 describe('the Node modules that a command loads', () => {
@@ -52,22 +71,28 @@ describe('the Node modules that a command loads', () => {
     },
   )
 
-  test.each(['--help', 'pub --help', 'help --json', 'context ls', '__complete fish stream info --'])(
-    'exclude the slow ones for help and if it only reads files: %s',
-    async (line) => {
-      const modules = await modulesOf(line)
-      expect(modules).toContain('vm')
-      expect(slowOf(modules)).toEqual([])
-    },
-  )
+  test.each([
+    '--help',
+    'pub --help',
+    'help --json',
+    'context ls',
+    '__complete fish stream info --',
+  ])('exclude the slow ones for help and if it only reads files: %s', async (line) => {
+    const modules = await modulesOf(line)
+    expect(modules).toContain('vm')
+    expect(slowOf(modules)).toEqual([])
+  })
 
   test('are only the most basic ones for --version', async () => {
     const modules = await modulesOf('--version')
-    expect(modules.filter((name) => ['tty', 'module', 'stream', 'os', 'zlib'].includes(name))).toEqual([])
+    expect(
+      modules.filter((name) => ['tty', 'module', 'stream', 'os', 'zlib'].includes(name)),
+    ).toEqual([])
   })
 })
 
-// Limits for the bytes and files that a command loads. Code that exceeds them should be loaded where it is needed.
+// Limits for the bytes and files that a command loads. Code that exceeds them should be loaded
+// where it is needed.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
     expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(37 * 1024)

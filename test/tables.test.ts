@@ -19,11 +19,23 @@ beforeAll(async () => {
   const client = await connectTo(url)
   const about = {storage: 'memory', description: LONG_TEXT}
   for (const name of ['A', 'ORDERS', LONG]) await client.createStream(name, about)
-  await client.createStream('COPY', {subjects: [], sources: [{name: 'A'}, {name: LONG, filter_subject: `${LONG}.x`}]})
+  await client.createStream('COPY', {
+    subjects: [],
+    sources: [{name: 'A'}, {name: LONG, filter_subject: `${LONG}.x`}],
+  })
+
   const config = {ack_policy: 'explicit', description: LONG_TEXT}
-  for (const name of ['C', 'DISPATCH', LONG])
-    await client.api(`CONSUMER.CREATE.ORDERS.${name}`, {stream_name: 'ORDERS', config: {...config, durable_name: name}})
-  for (let i = 0; i < 5; i++) await client.store([{subject: `orders.${i === 4 ? LONG : i}`, body: 'x'}])
+  for (const name of ['C', 'DISPATCH', LONG]) {
+    await client.api(`CONSUMER.CREATE.ORDERS.${name}`, {
+      stream_name: 'ORDERS',
+      config: {...config, durable_name: name},
+    })
+  }
+
+  for (let i = 0; i < 5; i++) {
+    await client.store([{subject: `orders.${i === 4 ? LONG : i}`, body: 'x'}])
+  }
+
   for (const seq of [2, 4]) await client.api('STREAM.MSG.DELETE.ORDERS', {seq})
 
   // Simulates a cluster.
@@ -33,17 +45,22 @@ beforeAll(async () => {
   ]
   const cluster = {name: `C1-${LONG}`, leader: 'n1', replicas}
   type Answer = {streams?: object[]; consumers?: object[]; config?: object}
+
   client.nc.subscribe('CLUSTER.API.>', {
     callback: (_, request) => {
-      const response = client.nc.request(request.subject.replace('CLUSTER', '$JS'), request.data, {timeout: 100_000})
+      const response = client.nc.request(request.subject.replace('CLUSTER', '$JS'), request.data, {
+        timeout: 100_000,
+      })
       void response.then((reply) => {
         const answer = reply.json<Answer>()
-        for (const item of [answer, ...(answer.streams ?? []), ...(answer.consumers ?? [])])
+        for (const item of [answer, ...(answer.streams ?? []), ...(answer.consumers ?? [])]) {
           Object.assign(item, {cluster})
+        }
         request.respond(JSON.stringify(answer))
       })
     },
   })
+
   const chatter = setInterval(() => {
     for (const subject of ['talk.a', `talk.${LONG}`]) client.nc.publish(subject)
   }, 20)
@@ -72,8 +89,12 @@ function furnished(scheme: string): string {
   const home = temporaryFolder()
   const folder = join(home, '.config', 'nats', 'context')
   mkdirSync(folder, {recursive: true})
+
   const context = {description: LONG_TEXT, url, color_scheme: scheme}
-  for (const name of ['a', LONG]) writeFileSync(join(folder, `${name}.json`), JSON.stringify(context))
+  for (const name of ['a', LONG]) {
+    writeFileSync(join(folder, `${name}.json`), JSON.stringify(context))
+  }
+
   writeFileSync(join(folder, '..', 'context.txt'), 'a')
   return home
 }
@@ -87,17 +108,25 @@ test.each(TABLES)('fits a terminal of 40 columns: %j', async (args) => {
   expect(lines.filter((line) => stringWidth(line) > COLUMNS)).toEqual([])
 })
 
-test.each(TABLES)('uses the color scheme of the flag, variable or context, in that order: %j', async (args) => {
-  const frame = async (home: string, more: string[], variable?: string) => {
-    const {stdout, code} = await nats([...args, ...more], {home, env: {NATS_COLOR: variable}})
-    expect(code).toBe(0)
-    return /[╭╔]/.exec(stdout)?.[0]
-  }
-  const home = furnished('double')
-  expect(
-    await Promise.all([frame(home, []), frame(home, [], 'rounded'), frame(home, ['--colors', 'double'], 'rounded')]),
-  ).toEqual(['╔', '╭', '╔'])
-})
+test.each(TABLES)(
+  'uses the color scheme of the flag, variable or context, in that order: %j',
+  async (args) => {
+    const frame = async (home: string, more: string[], variable?: string) => {
+      const {stdout, code} = await nats([...args, ...more], {home, env: {NATS_COLOR: variable}})
+      expect(code).toBe(0)
+      return /[╭╔]/.exec(stdout)?.[0]
+    }
+
+    const home = furnished('double')
+    expect(
+      await Promise.all([
+        frame(home, []),
+        frame(home, [], 'rounded'),
+        frame(home, ['--colors', 'double'], 'rounded'),
+      ]),
+    ).toEqual(['╔', '╭', '╔'])
+  },
+)
 
 test.each(TABLES)('uses the colour of the scheme on a terminal: %j', async (args) => {
   const env = {NATS_COLOR: 'magenta'}

@@ -1,10 +1,18 @@
 import {readdirSync} from 'node:fs'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from './support/lifetime.ts'
-import {type CommandClass, commandClasses, parseWith, requiredArgs} from './support/program/classes.ts'
+import {
+  type CommandClass,
+  commandClasses,
+  parseWith,
+  requiredArgs,
+} from './support/program/classes.ts'
 import {startServer} from './support/servers/server.ts'
 
-/** All flags with a value and all arguments, with their name in errors and command lines that set them. */
+/**
+ * All flags with a value and all arguments, with their name in errors and command lines that set
+ * them.
+ */
 function settingsOf(Class: CommandClass) {
   const flags = Object.entries(Class.flags ?? {}).filter(([, {type}]) => type === 'option')
   const args = Object.entries(Class.args ?? {})
@@ -48,11 +56,12 @@ async function valueFrom(Class: CommandClass, key: string, line: string[]): Prom
 describe('an empty value', () => {
   test('is refused unless the declaration accepts it', async () => {
     const wrong: string[] = []
-    for (const {Class, key, title, declared, lines} of distinct)
+    for (const {Class, key, title, declared, lines} of distinct) {
       for (const line of [lines('')[0]!, lines(' ').at(-1)!]) {
         const isAccepted = (await valueFrom(Class, key, line)) !== undefined
         if (isAccepted !== Boolean(declared.mayBeEmpty)) wrong.push(title)
       }
+    }
     expect(wrong).toEqual([])
   })
 
@@ -60,12 +69,21 @@ describe('an empty value', () => {
     const {nats} = await startServer({jetstream: true})
     await nats('stream add S --subjects s --defaults')
     await nats('publish s x --jetstream')
-    for (const line of ["stream purge S --subject '' --force", "stream edit S --subjects '' --force"])
+
+    for (const line of [
+      "stream purge S --subject '' --force",
+      "stream edit S --subjects '' --force",
+    ]) {
       await nats.fails(line, 2, ' is empty\nnats: hint: give it a value or omit it')
+    }
+
     const cwd = temporaryFolder()
     await nats.fails("account backup '' --force", 2, 'the argument TARGET is empty', {cwd})
     expect(readdirSync(cwd)).toEqual([])
-    expect(await nats.json('stream info S')).toMatchObject({config: {subjects: ['s']}, state: {messages: 1}})
+    expect(await nats.json('stream info S')).toMatchObject({
+      config: {subjects: ['s']},
+      state: {messages: 1},
+    })
   })
 
   const declaring = (property: 'mayBeEmpty' | 'emptyIsNone') =>
@@ -221,15 +239,23 @@ describe('an empty value', () => {
 test('numbers and durations below 0 are refused, except -1 if the help documents it', async () => {
   const wrong: string[] = []
   for (const {Class, key, title, declared, lines} of distinct) {
-    const accepts = async (value: string, line = lines(value)[0]!) => (await valueFrom(Class, key, line)) !== undefined
-    const values = await Promise.all(['5', '5s'].map((text) => valueFrom(Class, key, lines(text)[0]!)))
+    const accepts = async (value: string, line = lines(value)[0]!) =>
+      (await valueFrom(Class, key, line)) !== undefined
+    const values = await Promise.all(
+      ['5', '5s'].map((text) => valueFrom(Class, key, lines(text)[0]!)),
+    )
     if (!values.some((value) => typeof value === 'number' || typeof value === 'bigint')) continue
-    for (const value of ['-5', '-5s', '-7d', '-10k', '-0.5', '-1h', '-9223372036854775808'])
+
+    for (const value of ['-5', '-5s', '-7d', '-10k', '-0.5', '-1h', '-9223372036854775808']) {
       if (await accepts(value, lines(value).at(-1))) wrong.push(`${title} accepts ${value}`)
+    }
+
     const isDocumented = declared.summary?.includes('-1') ?? false
-    for (const line of lines('-1'))
-      if ((await accepts('-1', line)) !== isDocumented)
+    for (const line of lines('-1')) {
+      if ((await accepts('-1', line)) !== isDocumented) {
         wrong.push(`${title} ${isDocumented ? 'refuses' : 'accepts'} -1`)
+      }
+    }
   }
   expect(wrong).toEqual([])
 })

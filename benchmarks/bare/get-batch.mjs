@@ -19,6 +19,7 @@ const {socket, flush} = await open(url, {
       received++
       return
     }
+
     // Its last answer has no body, and says where to go on.
     const status = chunk.latin1Slice(headers, end)
     if (!status.startsWith('NATS/1.0 204')) throw new Error(status)

@@ -1,4 +1,5 @@
-// Publishes to a stream with a window of unacknowledged messages: each acknowledgement allows one more message.
+// Publishes to a stream with a window of unacknowledged messages: each acknowledgement allows one
+// more message.
 //
 //   node benchmarks/bare/js-async.mjs URL SUBJECT MESSAGES SIZE [WINDOW]
 import {block, frame, now, open, report} from './socket.mjs'

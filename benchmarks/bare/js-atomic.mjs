@@ -1,4 +1,5 @@
-// Publishes atomic batches (ADR-50), one at a time: a stream stores all messages of a batch, or none.
+// Publishes atomic batches (ADR-50), one at a time: a stream stores all messages of a batch, or
+// none.
 //
 //   node benchmarks/bare/js-atomic.mjs URL SUBJECT MESSAGES SIZE [BATCH]
 import {digits, frame, now, open, report} from './socket.mjs'

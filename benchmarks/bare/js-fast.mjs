@@ -1,4 +1,5 @@
-// Publishes one fast batch (ADR-50): the reply subject numbers the messages, and the stream regularly reports its progress.
+// Publishes one fast batch (ADR-50): the reply subject numbers the messages, and the stream
+// regularly reports its progress.
 //
 //   node benchmarks/bare/js-fast.mjs URL SUBJECT MESSAGES SIZE [FLOW [OUTSTANDING]]
 import {block, digits, frame, now, open, report} from './socket.mjs'
@@ -8,7 +9,9 @@ const messages = Number(count)
 const window = Number(flow) * Number(outstanding)
 const DIGITS = 10
 /** The operation of a message: the first one of a batch, a further one, or the last one. */
-const [START, APPEND, FINAL] = [0, 1, 2]
+const START = 0
+const APPEND = 1
+const FINAL = 2
 const inbox = `_INBOX.bare${process.pid}`
 const operation = (kind) => `.${kind}.$FI`
 const reply = `${inbox}.b.${flow}.fail.${'0'.repeat(DIGITS)}${operation(APPEND)}`
@@ -36,6 +39,7 @@ const {socket, flush} = await open(url, {
 function send() {
   const some = Math.min(messages, stored + window) - sent
   if (some <= 0) return
+
   // The previous block may not have been sent yet.
   const bytes = Buffer.from(all.subarray(0, some * one.length))
   for (let i = 0; i < some; i++) {
@@ -43,6 +47,7 @@ function send() {
     digits(bytes, at, DIGITS, sent + i + 1)
     bytes[at + 1] = 48 + (sent + i === 0 ? START : sent + i + 1 === messages ? FINAL : APPEND)
   }
+
   sent += some
   socket.write(bytes)
 }

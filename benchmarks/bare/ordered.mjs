@@ -1,4 +1,5 @@
-// Reads a stream with an ordered consumer (ADR-17): it pushes numbered messages, with flow control (ADR-9).
+// Reads a stream with an ordered consumer (ADR-17): it pushes numbered messages, with flow control
+// (ADR-9).
 //
 //   node benchmarks/bare/ordered.mjs URL STREAM MESSAGES
 import {ask, now, open, report} from './socket.mjs'
@@ -17,16 +18,24 @@ const finished = new Promise((resolve) => {
 const {socket, flush} = await open(url, {
   message(chunk, reply, replyEnd, headers, begin, end) {
     // Heartbeats and flow-control requests have only headers.
-    if (headers < begin && begin === end && chunk.latin1Slice(headers, headers + 12) === 'NATS/1.0 100') {
+    if (
+      headers < begin &&
+      begin === end &&
+      chunk.latin1Slice(headers, headers + 12) === 'NATS/1.0 100'
+    ) {
       if (replyEnd > reply) socket.write(`PUB ${chunk.latin1Slice(reply, replyEnd)} 0\r\n\r\n`)
       return
     }
+
     if (delivery(chunk, replyEnd) !== ++received) throw new Error('a message is missing')
     if (received === messages) finish()
   },
 })
 
-/** $JS.ACK.stream.consumer.delivered.stream sequence.consumer sequence.time.pending: the third number from the end. */
+/**
+ * $JS.ACK.stream.consumer.delivered.stream sequence.consumer sequence.time.pending: the third
+ * number from the end.
+ */
 function delivery(chunk, replyEnd) {
   let at = replyEnd - 1
   for (let dots = 0; dots < 2; at--) if (chunk[at] === DOT) dots++

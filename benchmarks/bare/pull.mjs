@@ -1,5 +1,6 @@
-// Reads a stream with a durable pull consumer, and acknowledges each message. `consume` requests the next batch
-// before the previous one is complete, `fetch` afterwards. Timed until the server has received all acknowledgements.
+// Reads a stream with a durable pull consumer, and acknowledges each message. `consume` requests
+// the next batch before the previous one is complete, `fetch` afterwards. Timed until the server
+// has received all acknowledgements.
 //
 //   node benchmarks/bare/pull.mjs URL consume|fetch STREAM MESSAGES [BATCH]
 import {ask, frame, now, open, report} from './socket.mjs'

@@ -1,5 +1,5 @@
-// Sends one request at a time: `request` to a responder, `publish` to a stream (which acknowledges), or `get` to a stream (which
-// returns a message).
+// Sends one request at a time: `request` to a responder, `publish` to a stream (which
+// acknowledges), or `get` to a stream (which returns a message).
 //
 //   node benchmarks/bare/request.mjs URL request|publish SUBJECT MESSAGES SIZE
 //   node benchmarks/bare/request.mjs URL get STREAM MESSAGES SIZE [SUBJECT]
@@ -11,9 +11,14 @@ const reply = `_INBOX.bare${process.pid}`
 const DIGITS = 10
 // With a subject, gets its last message; otherwise gets messages by sequence.
 const bySequence = kind === 'get' && only === undefined
-const subject = kind === 'get' ? `$JS.API.DIRECT.GET.${bySequence ? target : `${target}.${only}`}` : target
+const subject =
+  kind === 'get' ? `$JS.API.DIRECT.GET.${bySequence ? target : `${target}.${only}`}` : target
 // Numbers in JSON cannot start with zeros, but spaces can precede them.
-const body = bySequence ? `{"seq":${' '.repeat(DIGITS)}}` : kind === 'get' ? '' : 'x'.repeat(Number(size))
+const body = bySequence
+  ? `{"seq":${' '.repeat(DIGITS)}}`
+  : kind === 'get'
+    ? ''
+    : 'x'.repeat(Number(size))
 const bytes = Buffer.from(frame(subject, body, {reply}))
 const sequenceEnd = bytes.length - 3
 const wanted = kind === 'get' ? Number(size) : 0
@@ -25,9 +30,17 @@ const finished = new Promise((resolve) => {
 
 const {socket, flush} = await open(url, {
   message(chunk, _reply, _replyEnd, headers, start, end) {
-    // An acknowledgement is {"stream":…}, an error {"error":…}. A returned message has the stored size.
-    if (kind === 'publish' ? chunk[start + 2] !== 115 : kind === 'get' ? end - start !== wanted : start !== headers)
+    // An acknowledgement is {"stream":…}, an error {"error":…}. A returned message has the stored
+    // size.
+    if (
+      kind === 'publish'
+        ? chunk[start + 2] !== 115
+        : kind === 'get'
+          ? end - start !== wanted
+          : start !== headers
+    ) {
       throw new Error(chunk.latin1Slice(headers, end))
+    }
     if (++done === messages) finish()
     else next()
   },

@@ -1,4 +1,5 @@
-// Answers each request with a body of SIZE bytes until it is stopped. Requests that arrive together are answered together.
+// Answers each request with a body of SIZE bytes until it is stopped. Requests that arrive together
+// are answered together.
 //
 //   node benchmarks/bare/respond.mjs URL SUBJECT SIZE
 import {open} from './socket.mjs'

@@ -1,17 +1,24 @@
-// A minimal connection: node:net and the client protocol, with as little code per message as possible.
-// https://docs.nats.io/reference/reference-protocols/nats-protocol
+// A minimal connection: node:net and the client protocol, with as little code per message as
+// possible. https://docs.nats.io/reference/reference-protocols/nats-protocol
 import {createConnection} from 'node:net'
 import {performance} from 'node:perf_hooks'
 
 const READ_BYTES = 1 << 20
-const [CR, LF, SPACE, ZERO] = [13, 10, 32, 48]
-const [LETTER_M, LETTER_H, LETTER_P] = [77, 72, 80]
+const CR = 13
+const LF = 10
+const SPACE = 32
+const ZERO = 48
+const LETTER_M = 77
+const LETTER_H = 72
+const LETTER_P = 80
 
 /**
- * Connects. All bytes are read into the same buffer. An incomplete operation at its end moves to the start.
+ * Connects. All bytes are read into the same buffer. An incomplete operation at its end moves to
+ * the start.
  *
- * @param handlers `message(chunk, reply, replyEnd, headers, start, end)` receives each message as offsets (without a reply
- *   subject, both are 0; without headers, `headers` is `start`); `chunk()` is called after all messages of a chunk
+ * @param handlers `message(chunk, reply, replyEnd, headers, start, end)` receives each message as
+ *   offsets (without a reply subject, both are 0; without headers, `headers` is `start`); `chunk()`
+ *   is called after all messages of a chunk
  */
 export async function open(url, {message, chunk = () => {}}) {
   const {hostname, port} = new URL(url)
@@ -29,6 +36,7 @@ export async function open(url, {message, chunk = () => {}}) {
     const end = parse(length)
     kept = length - end
     if (kept === READ_BYTES) throw new Error('a message is larger than the buffer')
+
     if (end > 0 && kept > 0) buffer.copyWithin(0, end, length)
     if (hasNews) chunk()
     hasNews = false
@@ -47,12 +55,15 @@ export async function open(url, {message, chunk = () => {}}) {
         at = newline + 1
         continue
       }
-      // MSG subject sid [reply] size, HMSG subject sid [reply] headers-size size: finds the last spaces, and reads the last two numbers.
+
+      // MSG subject sid [reply] size, HMSG subject sid [reply] headers-size size: finds the last
+      // spaces, and reads the last two numbers.
       const extra = letter === LETTER_H ? 1 : 0
       let i = at + 4 + extra
       let spaces = 0
       let first = 0
       let second = 0
+
       let third = 0
       let before = 0
       let value = 0
@@ -65,13 +76,18 @@ export async function open(url, {message, chunk = () => {}}) {
           third = i
           before = value
           value = 0
-        } else if (byte === CR) break
-        else value = (value * 10 + byte - ZERO) | 0
+        } else if (byte === CR) {
+          break
+        } else {
+          value = (value * 10 + byte - ZERO) | 0
+        }
       }
+
       if (i >= length) return at
       const start = i + 2
       const end = start + value
       if (end + 2 > length) return at
+
       const hasReply = spaces === 3 + extra
       const reply = hasReply ? (extra ? first : second) + 1 : 0
       const replyEnd = hasReply ? (extra ? second : third) : 0
@@ -119,9 +135,13 @@ export async function ask(url, subject, body = {}) {
     answered = resolve
   })
   const {socket} = await open(url, {
-    message: (chunk, _reply, _replyEnd, _headers, start, end) => answered(JSON.parse(chunk.latin1Slice(start, end))),
+    message: (chunk, _reply, _replyEnd, _headers, start, end) =>
+      answered(JSON.parse(chunk.latin1Slice(start, end))),
   })
-  socket.write(`SUB _INBOX.ask 1\r\n${frame(`$JS.API.${subject}`, JSON.stringify(body), {reply: '_INBOX.ask'})}`)
+  socket.write(
+    `SUB _INBOX.ask 1\r\n${frame(`$JS.API.${subject}`, JSON.stringify(body), {reply: '_INBOX.ask'})}`,
+  )
+
   const result = await answer
   socket.end()
   if (result.error) throw new Error(result.error.description)
@@ -154,5 +174,7 @@ export const now = () => performance.now()
 /** Prints the result of a loop as a line of JSON. */
 export function report(kind, messages, start, more = {}, end = now()) {
   const seconds = (end - start) / 1000
-  process.stdout.write(`${JSON.stringify({kind, messages, seconds, rate: messages / seconds, ...more})}\n`)
+  process.stdout.write(
+    `${JSON.stringify({kind, messages, seconds, rate: messages / seconds, ...more})}\n`,
+  )
 }

@@ -1,4 +1,5 @@
-// Counts the messages of a subject; timed from the first to the last. After three seconds without a message, the missing ones are lost.
+// Counts the messages of a subject; timed from the first to the last. After three seconds without a
+// message, the missing ones are lost.
 //
 //   node benchmarks/bare/sub.mjs URL SUBJECT MESSAGES
 import {now, open, report} from './socket.mjs'

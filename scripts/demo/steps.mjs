@@ -1,6 +1,6 @@
 /**
- * The steps of the demo, which run in a copy of the folder `shop`. Each fits on a screen of 80 by 24 characters with
- * its output.
+ * The steps of the demo, which run in a copy of the folder `shop`. Each fits on a screen of 80 by
+ * 24 characters with its output.
  */
 export const steps = [
   {
@@ -30,7 +30,12 @@ export const steps = [
   {
     title: 'Replay the order',
     text: 'With the missing exchange rate, the worker can bill it.',
-    commands: ['nats kv put RATES CHF 1.06', 'nats dead-letters replay --all --force', 'node billing.mjs', 'nats lint'],
+    commands: [
+      'nats kv put RATES CHF 1.06',
+      'nats dead-letters replay --all --force',
+      'node billing.mjs',
+      'nats lint',
+    ],
   },
   {
     title: 'Benchmark the cluster',
@@ -42,7 +47,8 @@ export const steps = [
 /** Runs before the shell opens, so that its commands decode orders. */
 export const shellSetup = "nats context add demo --schema 'orders.>=order.proto'"
 
-const order = '{"id": 1{{printf "%03d" Count}}, "customer": "acme", "cents": 1{{Count}}, "currency": "USD"}'
+const order =
+  '{"id": 1{{printf "%03d" Count}}, "customer": "acme", "cents": 1{{Count}}, "currency": "USD"}'
 
 /** These run as long as the shell is open. */
 export const traffic = [

@@ -1,5 +1,5 @@
-// Copies the files of a release to packages/, with one file of checksums. FOLDER has a folder for each system, with the
-// packages/ that were built there:
+// Copies the files of a release to packages/, with one file of checksums. FOLDER has a folder for
+// each system, with the packages/ that were built there:
 //
 //   npm run release:gather -- FOLDER
 //   npm run release:gather -- FOLDER --require linux-amd64      instead of all Linux systems
@@ -10,20 +10,27 @@ import {hashFile, writeChecksums} from '../checksums.mjs'
 import {runScript} from '../run-script.mjs'
 import {listRequiredFiles, nameArchive, OPTIONAL_TARGETS} from './files.mjs'
 
-/** @returns the path of each file by its name. Every system builds the npm package; that of Linux is used. */
+/**
+ * @returns the path of each file by its name. Every system builds the npm package; that of Linux is
+ *   used.
+ */
 function findBuiltFiles(built) {
   const names = readdirSync(built).sort()
   const linuxFirst = new Set([...names.filter((name) => name.includes('linux')), ...names])
   const files = new Map()
+
   for (const system of linuxFirst) {
     const lines = readFileSync(join(built, system, 'SHA256SUMS'), 'utf8').trim()
     for (const line of lines.split('\n')) {
       const [checksum, name] = line.split('  ')
       const path = join(built, system, name)
-      if (!existsSync(path) || hashFile(path) !== checksum) throw new Error(`${path} is missing or damaged`)
+      if (!existsSync(path) || hashFile(path) !== checksum) {
+        throw new Error(`${path} is missing or damaged`)
+      }
       if (!files.has(name)) files.set(name, path)
     }
   }
+
   return files
 }
 
@@ -40,10 +47,14 @@ await runScript(() => {
   const missing = required.filter((name) => !files.has(name))
   if (missing.length > 0) throw new Error(`${positionals[0]} lacks ${missing.join(', ')}`)
 
-  const optional = OPTIONAL_TARGETS.map((target) => nameArchive(version, target)).filter((name) => files.has(name))
+  const optional = OPTIONAL_TARGETS.map((target) => nameArchive(version, target)).filter((name) =>
+    files.has(name),
+  )
   rmSync('packages', {recursive: true, force: true})
   mkdirSync('packages')
-  for (const name of [...required, ...optional]) copyFileSync(files.get(name), join('packages', name))
+  for (const name of [...required, ...optional]) {
+    copyFileSync(files.get(name), join('packages', name))
+  }
   copyFileSync('install.sh', join('packages', 'install.sh'))
   writeChecksums('packages')
   console.log(readFileSync(join('packages', 'SHA256SUMS'), 'utf8'))

@@ -1,5 +1,5 @@
-// Runs the main commands, and checks their output. Together they reach each kind of file in an executable: commands,
-// help, guides, JSON shapes and the threads of benchmarks.
+// Runs the main commands, and checks their output. Together they reach each kind of file in an
+// executable: commands, help, guides, JSON shapes and the threads of benchmarks.
 //
 //   PROGRAM server exec --jetstream -- node scripts/release/main-commands.mjs PROGRAM
 import assert from 'node:assert/strict'
@@ -8,7 +8,9 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-const {version} = JSON.parse(readFileSync(join(import.meta.dirname, '..', '..', 'package.json'), 'utf8'))
+const {version} = JSON.parse(
+  readFileSync(join(import.meta.dirname, '..', '..', 'package.json'), 'utf8'),
+)
 
 /** Each command with a text that it prints, and its exit code unless that is 0. */
 const COMMANDS = [
@@ -42,13 +44,29 @@ const COMMANDS = [
 const [program] = process.argv.slice(2)
 assert(process.env.NATS_URL, 'run this script with `nats server exec`')
 const home = mkdtempSync(join(tmpdir(), 'nats-smoke-home-'))
-const env = {...process.env, HOME: home, USERPROFILE: home, XDG_CONFIG_HOME: home, XDG_CACHE_HOME: home}
+const env = {
+  ...process.env,
+  HOME: home,
+  USERPROFILE: home,
+  XDG_CONFIG_HOME: home,
+  XDG_CACHE_HOME: home,
+}
 try {
   writeFileSync(join(home, 'note.txt'), 'a note')
   for (const [command, text, code = 0] of COMMANDS) {
-    const result = spawnSync(program, command.split(' '), {cwd: home, env, timeout: 60_000, maxBuffer: 2 ** 26})
+    const result = spawnSync(program, command.split(' '), {
+      cwd: home,
+      env,
+      timeout: 60_000,
+      maxBuffer: 2 ** 26,
+    })
+
     const output = `${result.stdout}${result.stderr}`
-    assert.equal(result.status, code, `nats ${command} ended with ${result.status ?? result.signal}:\n${output}`)
+    assert.equal(
+      result.status,
+      code,
+      `nats ${command} ended with ${result.status ?? result.signal}:\n${output}`,
+    )
     assert(output.includes(text), `nats ${command} did not print "${text}":\n${output}`)
   }
   console.log(`${COMMANDS.length} commands work with ${program}`)

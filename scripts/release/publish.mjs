@@ -1,5 +1,5 @@
-// Publishes packages/ as a release on GitHub and as an image on ghcr.io, with GH_TOKEN, GITHUB_ACTOR and
-// GITHUB_REPOSITORY. A prerelease does not become `latest`.
+// Publishes packages/ as a release on GitHub and as an image on ghcr.io, with GH_TOKEN,
+// GITHUB_ACTOR and GITHUB_REPOSITORY. A prerelease does not become `latest`.
 //
 //   npm run release:publish -- v0.2.0
 //   npm run release:publish -- v0.2.0 --mirror FOLDER      only to a folder with the layout of GitHub's downloads
@@ -11,10 +11,13 @@ import {runScript} from '../run-script.mjs'
 import {nameArchive, OPTIONAL_TARGETS} from './files.mjs'
 import {readRelease} from './version.mjs'
 
-const run = (command, args, input = '') => execFileSync(command, args, {input, stdio: ['pipe', 'inherit', 'inherit']})
+const run = (command, args, input = '') =>
+  execFileSync(command, args, {input, stdio: ['pipe', 'inherit', 'inherit']})
 
 function readVariable(name) {
-  if (!process.env[name]) throw new Error(`set ${name}, or publish to a folder with --mirror FOLDER`)
+  if (!process.env[name]) {
+    throw new Error(`set ${name}, or publish to a folder with --mirror FOLDER`)
+  }
   return process.env[name]
 }
 
@@ -39,7 +42,8 @@ function publishToGitHub(release, files) {
   const user = readVariable('GITHUB_ACTOR')
   const repository = readVariable('GITHUB_REPOSITORY')
 
-  // The image comes first, because pushing it can be repeated after a failure, unlike creating the release.
+  // The image comes first, because pushing it can be repeated after a failure, unlike creating the
+  // release.
   const image = `ghcr.io/${repository.toLowerCase()}`
   const imageTags = isPrerelease ? [version] : [version, 'latest']
   const tagFlags = imageTags.flatMap((name) => ['--tag', `${image}:${name}`])
@@ -52,14 +56,35 @@ function publishToGitHub(release, files) {
   const notes = renderNotes(release, files).replace(/\]\((?!\w+:|#)/g, `](${base}/`)
   const kind = isPrerelease ? ['--prerelease', '--latest=false'] : []
   const paths = files.map((name) => posix.join('packages', name))
-  run('gh', ['release', 'create', tag, '--verify-tag', '--title', tag, '--notes-file', '-', ...kind, ...paths], notes)
+
+  run(
+    'gh',
+    [
+      'release',
+      'create',
+      tag,
+      '--verify-tag',
+      '--title',
+      tag,
+      '--notes-file',
+      '-',
+      ...kind,
+      ...paths,
+    ],
+    notes,
+  )
 }
 
 await runScript(() => {
-  const {values, positionals} = parseArgs({options: {mirror: {type: 'string'}}, allowPositionals: true})
+  const {values, positionals} = parseArgs({
+    options: {mirror: {type: 'string'}},
+    allowPositionals: true,
+  })
   const release = readRelease(positionals[0])
   const files = readdirSync('packages').sort()
-  if (!files.includes('install.sh')) throw new Error('packages/ is not a release: run `npm run release:gather` first')
+  if (!files.includes('install.sh')) {
+    throw new Error('packages/ is not a release: run `npm run release:gather` first')
+  }
 
   if (values.mirror === undefined) publishToGitHub(release, files)
   else publishToMirror(release, files, values.mirror)

@@ -1,5 +1,6 @@
-// Rehearses a release of the last commit for this machine: tags a temporary clone, runs the steps of release.yml there,
-// publishes to a local mirror, and installs from it with install.sh. It needs neither GitHub nor Docker.
+// Rehearses a release of the last commit for this machine: tags a temporary clone, runs the steps
+// of release.yml there, publishes to a local mirror, and installs from it with install.sh. It needs
+// neither GitHub nor Docker.
 import {execFile, execFileSync} from 'node:child_process'
 import {once} from 'node:events'
 import {createReadStream, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync} from 'node:fs'
@@ -43,6 +44,7 @@ async function install({tag, version, isPrerelease}) {
       .pipe(response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
+
   try {
     const env = {
       ...process.env,
@@ -51,7 +53,12 @@ async function install({tag, version, isPrerelease}) {
       NATS_SHA256: '',
       NATS_INSTALL_DIR: bin,
     }
-    const {stdout} = await promisify(execFile)('sh', [join(mirror, 'download', tag, 'install.sh')], {env})
+
+    const {stdout} = await promisify(execFile)(
+      'sh',
+      [join(mirror, 'download', tag, 'install.sh')],
+      {env},
+    )
     console.log(`\n$ sh install.sh\n${stdout}`)
   } finally {
     server.close()

@@ -1,4 +1,5 @@
-// Unpacks the archive that `npm run package` has built for this machine, and runs the main commands with it.
+// Unpacks the archive that `npm run package` has built for this machine, and runs the main commands
+// with it.
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {basename, join} from 'node:path'
@@ -12,6 +13,7 @@ await runScript(() => {
   const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
   const file = join('packages', nameArchive(version, TARGET))
   const folder = mkdtempSync(join(tmpdir(), 'nats-smoke-'))
+
   try {
     extract({file, cwd: folder, sync: true})
     tryProgram(join(folder, basename(file, '.tar.gz'), PROGRAM))

@@ -19,7 +19,11 @@ export function readRelease(tag) {
   const [finalVersion] = version.split('-')
   const changelog = readFileSync('CHANGELOG.md', 'utf8')
   const notes = findSection(changelog, version) ?? findSection(changelog, finalVersion)
-  if (!notes) throw new Error(`CHANGELOG.md has no text below a heading "## ${finalVersion}": add the changes there`)
+  if (!notes) {
+    throw new Error(
+      `CHANGELOG.md has no text below a heading "## ${finalVersion}": add the changes there`,
+    )
+  }
 
   return {tag, version, notes, isPrerelease: version !== finalVersion}
 }

@@ -1,5 +1,6 @@
-// Replaces tweetnacl in @nats-io/nkeys by node:crypto, which needs less than a millisecond for a key or signature
-// instead of up to 100. Sealing still uses tweetnacl, because Node has no XSalsa20.
+// Replaces tweetnacl in @nats-io/nkeys by node:crypto, which needs less than a millisecond for a
+// key or signature instead of up to 100. Sealing still uses tweetnacl, because Node has no
+// XSalsa20.
 const crypto = () => require('node:crypto')
 
 const KEY_SIZE = 32

@@ -1,4 +1,5 @@
-// Looking for missing cells takes quadratic time, so each row is laid out alone. No cell spans several rows.
+// Looking for missing cells takes quadratic time, so each row is laid out alone. No cell spans
+// several rows.
 const layout = require('cli-table3/src/layout-manager')
 
 function makeTableLayout(rows) {

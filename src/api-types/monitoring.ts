@@ -1,7 +1,12 @@
 import type {Integer} from '../lib/base/integers.ts'
 import type {Nanoseconds, Time} from '../lib/events/server-types.ts'
 
-type Login = {auth_timeout?: number; tls_timeout?: number; tls_required?: boolean; tls_verify?: boolean}
+type Login = {
+  auth_timeout?: number
+  tls_timeout?: number
+  tls_required?: boolean
+  tls_verify?: boolean
+}
 type ByKind = {clients?: Integer; routes?: Integer; gateways?: Integer; leafs?: Integer}
 
 /**
@@ -120,7 +125,14 @@ export type Varz = {
       name?: string
       leader?: string
       peer?: string
-      replicas?: {name: string; current: boolean; offline?: boolean; active: Nanoseconds; lag?: Integer; peer: string}[]
+      replicas?: {
+        name: string
+        current: boolean
+        offline?: boolean
+        active: Nanoseconds
+        lag?: Integer
+        peer: string
+      }[]
       cluster_size: Integer
       quorum_needed?: Integer
       pending?: Integer
@@ -176,5 +188,10 @@ export type Varz = {
   system_account?: string
   pinned_account_fails?: Integer
   feature_flags?: {[name: string]: boolean} | null
-  disk_io_wait_stats?: {waiters: Integer; waits: Integer; wait_time: Nanoseconds; max_wait_time: Nanoseconds} | null
+  disk_io_wait_stats?: {
+    waiters: Integer
+    waits: Integer
+    wait_time: Nanoseconds
+    max_wait_time: Nanoseconds
+  } | null
 }

@@ -152,7 +152,10 @@ export type StreamSnapshotRequest = {
 }
 
 /** Answer to `STREAM.SNAPSHOT`. */
-export type StreamSnapshotResponse = Answer<'stream_snapshot'> & {config: StreamConfig; state: StreamState}
+export type StreamSnapshotResponse = Answer<'stream_snapshot'> & {
+  config: StreamConfig
+  state: StreamState
+}
 
 /**
  * For `STREAM.RESTORE.{stream}`.

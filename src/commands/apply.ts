@@ -30,10 +30,17 @@ export default class Apply extends NatsCommand {
   static override args = manifestArgs
   static override flags = {
     ...manifestFlags,
-    yes: Flags.boolean({char: 'y', aliases: ['force'], summary: 'Skip the confirmation, except for deleting messages'}),
+    yes: Flags.boolean({
+      char: 'y',
+      aliases: ['force'],
+      summary: 'Skip the confirmation, except for deleting messages',
+    }),
     'dry-run': confirmation['dry-run'],
     recreate: Flags.boolean({summary: 'Delete and create again what the server cannot change'}),
-    'allow-delete': repeatable('STREAM', 'Skip the confirmation to delete this stream, or messages in it'),
+    'allow-delete': repeatable(
+      'STREAM',
+      'Skip the confirmation to delete this stream, or messages in it',
+    ),
   }
 
   /** `old` and `new` are values of the JetStream API: durations in nanoseconds, sizes in bytes. */
@@ -43,26 +50,32 @@ export default class Apply extends NatsCommand {
     needSet(flags)
     if (!flags['dry-run']) this.finishChanges()
     const context = contextInUse(await this.settings())
+
     const wanted = await readManifests(paths, {
       account: flags.account,
       context,
       env: process.env,
       notice: this.notice,
     })
+
     const api = await this.jetstream()
     const planned = await planChanges(api, wanted, {...flags, warn: this.warn})
     if (planned.length === 0) {
       this.log('No changes')
       return {changes: [], dry_run: flags['dry-run']}
     }
+
     this.log(await renderPlan(planned))
-    if (flags['dry-run']) throw new Exit(ExitCode.Different, {changes: planned.map(toRecord), dry_run: true})
+    if (flags['dry-run']) {
+      throw new Exit(ExitCode.Different, {changes: planned.map(toRecord), dry_run: true})
+    }
 
     const changes = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)
     const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}
     const announcement = await this.confirmChange(plan, {force: flags.yes})
-    const needsRecreate = (change: Change) => change.action === 'recreate' && !change.forbidden && !flags.recreate
+    const needsRecreate = (change: Change) =>
+      change.action === 'recreate' && !change.forbidden && !flags.recreate
     const possible = planned.filter((change) => !needsRecreate(change))
     await this.confirmLosses(possible, flags['allow-delete'])
 
@@ -73,21 +86,34 @@ export default class Apply extends NatsCommand {
       interrupt,
       report: (outcome) => this.report(outcome),
     })
+
     const refused = planned.filter(needsRecreate)
     const result = {
       changes: [
-        ...outcomes.map(({change, status, error, deleted}) => ({...toRecord(change), status, error, deleted})),
-        ...refused.map((change) => ({...toRecord(change), status: 'skipped' as const, error: 'needs --recreate'})),
+        ...outcomes.map(({change, status, error, deleted}) => ({
+          ...toRecord(change),
+          status,
+          error,
+          deleted,
+        })),
+        ...refused.map((change) => ({
+          ...toRecord(change),
+          status: 'skipped' as const,
+          error: 'needs --recreate',
+        })),
       ],
     }
+
     const open = outcomes.filter(({status}) => status !== 'done')
     const count = refused.length + open.length
     if (count === 0) return result
+
     const hints = [
       refused.length > 0 ? 'changes marked with ! need --recreate' : '',
       open.some(({isTemporary}) => isTemporary) ? 'run the command again to complete them' : '',
     ]
     const notApplied = `${number(count)} of ${counted(planned.length, 'change')} not applied`
+
     throw new CliError(interrupt.aborted ? `interrupted: ${notApplied}` : notApplied, {
       exitCode: interrupt.aborted ? interrupt.reason.exitCode : ExitCode.Partial,
       hint: hints.find(Boolean),
@@ -98,12 +124,18 @@ export default class Apply extends NatsCommand {
   /** Asks before messages are deleted, also with --yes. */
   private async confirmLosses(changes: Change[], allowed: string[] = []): Promise<void> {
     const losses = changes.filter(
-      ({stream, messages, forbidden, problem}) => messages > 0 && !forbidden && !problem && !allowed.includes(stream),
+      ({stream, messages, forbidden, problem}) =>
+        messages > 0 && !forbidden && !problem && !allowed.includes(stream),
     )
+
     // Name all missing flags at once, instead of one in each run.
     const missing = [...new Set(losses.map(({stream}) => `--allow-delete ${stream}`))].join(' ')
     for (const change of losses) {
-      await this.confirm(`${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`, {}, missing)
+      await this.confirm(
+        `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,
+        {},
+        missing,
+      )
     }
   }
 

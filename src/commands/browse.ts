@@ -33,7 +33,11 @@ export default class Browse extends NatsCommand {
   static override summary = 'Browse streams, messages, buckets and servers'
   static override description =
     'Shows everything that the user may see, and updates it. Press ? for the keys. Actions run other commands, and show their command lines.'
-  static override examples = examples('', '--context prod --read-only', '--schema "orders.>=order.proto:shop.Order"')
+  static override examples = examples(
+    '',
+    '--context prod --read-only',
+    '--schema "orders.>=order.proto:shop.Order"',
+  )
   static override flags = {interval, 'read-only': readOnly, ...decodeFlags}
 
   private decoding: DecodeFlags = {}
@@ -46,8 +50,12 @@ export default class Browse extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(Browse)
-    if (!isInputTerminal() || !isOutputTerminal())
-      throw new UsageError('browse needs a terminal', 'use other commands in scripts: nats stream ls --json')
+    if (!isInputTerminal() || !isOutputTerminal()) {
+      throw new UsageError(
+        'browse needs a terminal',
+        'use other commands in scripts: nats stream ls --json',
+      )
+    }
 
     if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
     this.decoding = flags
@@ -61,6 +69,7 @@ export default class Browse extends NatsCommand {
         }),
       refresh: () => live.refresh(),
     })
+
     const live = new LiveView(
       () => browser.load(),
       () => browser.draw(),
@@ -74,11 +83,13 @@ export default class Browse extends NatsCommand {
     )
     this.browser = browser
     this.live = live
+
     // A running command gets signals from the shell.
     this.passSignals((signal) => {
       if (!live.isLent) live.end()
       else if (!this.shell?.isRunning && signal !== 'SIGINT') process.exit(toExitCode(signal))
     })
+
     try {
       await live.run()
     } finally {
@@ -90,15 +101,21 @@ export default class Browse extends NatsCommand {
   private async target(context?: string): Promise<BrowseTarget> {
     const settings = await this.loadSettings(context)
     const decoder = await this.decoderFor(settings.context)
-    // The shell reads the context again, and keeps it. It must find the same servers as the screen shows.
+
+    // The shell reads the context again, and keeps it. It must find the same servers as the screen
+    // shows.
     if (context === undefined) this.shell = this.shellFor(settings)
     const nc = context === undefined ? await this.connect() : await this.openOther(settings)
     if (context !== undefined) {
-      if (toJson(await this.loadSettings(context)) !== toJson(settings))
-        throw new CliError(`context "${context}" was changed while connecting`, {hint: 'select it again'})
+      if (toJson(await this.loadSettings(context)) !== toJson(settings)) {
+        throw new CliError(`context "${context}" was changed while connecting`, {
+          hint: 'select it again',
+        })
+      }
       forgetVariables()
       this.shell = this.shellFor(settings, context)
     }
+
     this.shown.push(nc)
 
     const api = createApi(nc, settings)
@@ -116,7 +133,9 @@ export default class Browse extends NatsCommand {
     }
   }
 
-  /** Creates a decoder for the format in --decode, in the context, or in the headers of a message. */
+  /**
+   * Creates a decoder for the format in --decode, in the context, or in the headers of a message.
+   */
   private decoderFor(context: string | undefined): Promise<Decoder> {
     const saved = context === undefined ? undefined : findContext(context)
     const decode = this.decoding.decode ?? (saved?.context.decode ? undefined : 'auto')
@@ -150,12 +169,14 @@ export default class Browse extends NatsCommand {
     let system: Promise<Servers> | undefined
     const connect = async () => {
       const context = findSystemContext(settings)
-      const login = context === undefined ? withSystemLogin(settings) : await this.loadSettings(context)
+      const login =
+        context === undefined ? withSystemLogin(settings) : await this.loadSettings(context)
       if (!login) return own
       const nc = await this.openOther(login)
       this.shown.push(nc)
       return new LiveServers(nc, settings.timeout.value)
     }
+
     return {
       async ask(question, read) {
         // After a failure, the next request connects again.

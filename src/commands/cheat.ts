@@ -17,7 +17,9 @@ export default class Cheat extends NatsCommand {
     '<%= config.bin %> <%= command.id %> kv',
     '<%= config.bin %> <%= command.id %> --save ~/.config/cheat/cheatsheets/nats',
   ]
-  static override args = {topic: Args.string({description: 'Topic or command to show examples for'})}
+  static override args = {
+    topic: Args.string({description: 'Topic or command to show examples for'}),
+  }
   static override flags = {
     list: Flags.boolean({summary: 'List the topics'}),
     save: text('FOLDER', 'Write the examples of all topics to files in this folder'),
@@ -32,31 +34,50 @@ export default class Cheat extends NatsCommand {
       ...(id && !hidden ? [id] : []),
       ...Object.values(children).flatMap(idsOf),
     ]
+
     const sheet = (topic: string) =>
       idsOf(commands.children[topic]!)
         .map((id) => JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`)))
         .map((command) => `# ${command.summary}\n${examples(command).join('\n')}\n`)
         .join('\n')
-    const topics = Object.keys(commands.children).filter((name) => idsOf(commands.children[name]!).length > 0)
+
+    const topics = Object.keys(commands.children).filter(
+      (name) => idsOf(commands.children[name]!).length > 0,
+    )
 
     if (flags.save !== undefined) {
       const files = topics.map((topic) => ({path: join(flags.save!, topic), text: sheet(topic)}))
-      const changed = files.filter(({path, text}) => existsSync(path) && readIfExists(path) !== text)
-      if (changed.length > 0)
-        await this.confirm(`Replace ${counted(changed.length, 'file')} in ${quote(flags.save)}?`, flags)
+      const changed = files.filter(
+        ({path, text}) => existsSync(path) && readIfExists(path) !== text,
+      )
+
+      if (changed.length > 0) {
+        await this.confirm(
+          `Replace ${counted(changed.length, 'file')} in ${quote(flags.save)}?`,
+          flags,
+        )
+      }
+
       makeFolder(flags.save, 0o755)
       for (const {path, text} of files) replaceFile(path, text, 0o644)
       this.log(`Wrote ${counted(files.length, 'file')} to ${flags.save}`)
       return {folder: flags.save, topics}
     }
+
     if (args.topic === undefined || flags.list) {
       this.log(topics.join('\n'))
       if (!flags.list) this.log('\nShow the examples of a topic: nats cheat TOPIC')
       return {topics}
     }
+
     const topic = commands.names[args.topic] ?? args.topic
-    if (!topics.includes(topic))
-      throw new NotFoundError(`no examples for ${quote(args.topic)}`, 'list the topics: nats cheat --list')
+    if (!topics.includes(topic)) {
+      throw new NotFoundError(
+        `no examples for ${quote(args.topic)}`,
+        'list the topics: nats cheat --list',
+      )
+    }
+
     const text = sheet(topic)
     this.log(text.trimEnd())
     return {topic, text}

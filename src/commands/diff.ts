@@ -14,7 +14,11 @@ export default class Diff extends NatsCommand {
   static override summary = 'Compare files with streams, consumers and buckets'
   static override description =
     'Shows what `nats apply` would change. The exit code is 0 if nothing would change, and 10 otherwise.'
-  static override examples = examples('-f nats/', '-f base.yaml -f prod.yaml', '-f nats/ --format markdown')
+  static override examples = examples(
+    '-f nats/',
+    '-f base.yaml -f prod.yaml',
+    '-f nats/ --format markdown',
+  )
   static override contradictions = [{format: ['json' as const]}]
   static override args = manifestArgs
   static override flags = {
@@ -37,10 +41,12 @@ export default class Diff extends NatsCommand {
       env: process.env,
       notice: this.notice,
     })
+
     const changes = await planChanges(await this.jetstream(), wanted, {...flags, warn: this.warn})
     const result = {changes: changes.map(toRecord)}
     if (flags.format === 'markdown') this.log(renderMarkdown(changes))
     else this.log(changes.length > 0 ? await renderPlan(changes) : 'No changes')
+
     if (changes.length > 0) throw new Exit(ExitCode.Different, result)
     return result
   }

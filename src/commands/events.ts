@@ -10,7 +10,14 @@ import {checkSubject} from '../lib/message/subject.ts'
 import {OutputStream} from '../lib/output/stream.ts'
 
 /** Flags that select events by subject, and so do not work with --stream. */
-const CHOICE = ['all', 'js-advisory', 'js-metric', 'srv-advisory', 'no-srv-advisory', 'subjects'] as const
+const CHOICE = [
+  'all',
+  'js-advisory',
+  'js-metric',
+  'srv-advisory',
+  'no-srv-advisory',
+  'subjects',
+] as const
 
 export default class Events extends NatsCommand<Json> {
   readonly impact = 'reads'
@@ -26,7 +33,10 @@ export default class Events extends NatsCommand<Json> {
   ]
   static override flags = withFallbacks(
     {
-      all: Flags.boolean({char: 'a', summary: 'All server and JetStream events, including metrics'}),
+      all: Flags.boolean({
+        char: 'a',
+        summary: 'All server and JetStream events, including metrics',
+      }),
       'js-advisory': Flags.boolean({summary: 'JetStream advisories'}),
       'js-metric': Flags.boolean({summary: 'JetStream metrics: acknowledgement samples'}),
       'srv-advisory': Flags.boolean({
@@ -41,10 +51,15 @@ export default class Events extends NatsCommand<Json> {
       }),
       stream: filterFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
       since: duration({summary: 'With --stream: start with events of this long ago'}),
-      'terminate-at-end': Flags.boolean({char: 'T', summary: 'With --stream: stop after the last stored event'}),
+      'terminate-at-end': Flags.boolean({
+        char: 'T',
+        summary: 'With --stream: stop after the last stored event',
+      }),
       account: text('ACCOUNT', 'Only events of this account, and those without an account'),
       about: text('STREAM', 'Only events of this stream and its consumers'),
-      severity: Flags.option({options: SEVERITIES})({summary: 'Only events of this severity or higher'}),
+      severity: Flags.option({options: SEVERITIES})({
+        summary: 'Only events of this severity or higher',
+      }),
       filter: filterFlag('REGEX', 'Only events with JSON that matches this regular expression'),
       short: Flags.boolean({summary: 'Print one line per event'}),
       cloudevent: Flags.boolean({summary: 'Print events in the CloudEvents 1.0 format'}),
@@ -53,20 +68,30 @@ export default class Events extends NatsCommand<Json> {
   )
   static override contradictions = [{stream: CHOICE, short: ['json', 'cloudevent']}]
 
-  /** Events are printed as published; a body that is not JSON is a string. `--cloudevent` wraps each one. */
+  /**
+   * Events are printed as published; a body that is not JSON is a string. `--cloudevent` wraps each
+   * one.
+   */
   async run() {
     const {flags} = await this.parse(Events)
     const {stream, since, subjects = [], 'terminate-at-end': ends} = flags
     for (const subject of subjects) checkSubject(subject, '--subjects:', {wildcards: true})
-    if (stream !== undefined) checkName('stream', stream)
-    else if (since !== undefined || ends)
+
+    if (stream !== undefined) {
+      checkName('stream', stream)
+    } else if (since !== undefined || ends) {
       throw new UsageError(
         '--since and --terminate-at-end only work with --stream',
         'add --stream with the stream that stores the events',
       )
+    }
+
     const prefix = (await this.settings())['js-event-prefix']?.value
     const sources = selectSources(flags, prefix)
-    if (sources.length === 0) throw new UsageError('no events are selected', 'add --all, --js-advisory or --subjects')
+    if (sources.length === 0) {
+      throw new UsageError('no events are selected', 'add --all, --js-advisory or --subjects')
+    }
+
     const view = {...flags, filter: readPattern('--filter', flags.filter)}
 
     const {interrupt, notice, warn} = this

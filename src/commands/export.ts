@@ -21,13 +21,24 @@ export default class Export extends NatsCommand {
   static override summary = 'Write streams, consumers and buckets as YAML'
   static override description =
     'Writes only settings that differ from the defaults. `nats apply` creates the same configuration again. Ephemeral consumers are left out. An earlier export is replaced, and keeps its prevent_delete and prevent_update; for a file with comments, variables or another format it asks first. If a stream or consumer cannot be reached, nothing is written and the exit code is 9.'
-  static override examples = examples('', 'ORDERS', '--output nats/', '--format kubernetes --output manifests/')
+  static override examples = examples(
+    '',
+    'ORDERS',
+    '--output nats/',
+    '--format kubernetes --output manifests/',
+  )
   static override args = {
-    names: Args.string({multiple: true, description: 'Only these streams or buckets, with their consumers'}),
+    names: Args.string({
+      multiple: true,
+      description: 'Only these streams or buckets, with their consumers',
+    }),
   }
   static override flags = withFallbacks(
     {
-      output: text('PATH', 'Write to this file, or to a file for each stream if it is a folder or ends in /'),
+      output: text(
+        'PATH',
+        'Write to this file, or to a file for each stream if it is a folder or ends in /',
+      ),
       format: Flags.option({options: FORMATS})({
         helpValue: 'FORMAT',
         summary: 'Format of the files; kubernetes writes manifests for the JetStream controller',
@@ -43,23 +54,32 @@ export default class Export extends NatsCommand {
     const {found, all} = await readStored(api, args.names ?? [])
     const {output} = flags
     const isFolder =
-      output !== undefined && (output.endsWith('/') || (existsSync(output) && statSync(output).isDirectory()))
+      output !== undefined &&
+      (output.endsWith('/') || (existsSync(output) && statSync(output).isDirectory()))
     const files = isFolder ? splitIntoFiles(found) : new Map([['', found]])
-    const replaced = output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
+    const replaced =
+      output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
 
     const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
     const format = chooseExportFormat(flags.format ?? 'nats', all, this.warn, options)
+
     const whole = format.describe(found)
     if (output === undefined) {
       this.log(() => whole.toYaml().trimEnd())
       return whole.content
     }
 
-    const texts = new Map([...files].map(([name, streams]) => [join(output, name), format.describe(streams).toYaml()]))
+    const texts = new Map(
+      [...files].map(([name, streams]) => [join(output, name), format.describe(streams).toYaml()]),
+    )
     const incomplete = this.warnOfRemoved(replaced, [...texts.values()])
     const edited = replaced.filter(({text}) => !format.isExported(text)).map(({path}) => path)
+
     if (edited.length > 0) {
-      await this.confirm(`Replace ${edited.join(', ')} with comments, variables or formatting of its own?`, flags)
+      await this.confirm(
+        `Replace ${edited.join(', ')} with comments, variables or formatting of its own?`,
+        flags,
+      )
     } else if (incomplete.length > 0 && isInputTerminal()) {
       await this.confirm(`Really replace ${incomplete.join(', ')}?`, flags)
     }
@@ -71,7 +91,11 @@ export default class Export extends NatsCommand {
     return whole.content
   }
 
-  /** Warns of settings that the replaced files have, and the new texts do not. @returns the paths of these files */
+  /**
+   * Warns of settings that the replaced files have, and the new texts do not.
+   *
+   * @returns the paths of these files
+   */
   private warnOfRemoved(replaced: ReplacedFile[], texts: string[]): string[] {
     if (replaced.length === 0) return []
     const written = readWritten(texts)
@@ -87,7 +111,10 @@ export default class Export extends NatsCommand {
     const others = readdirSync(folder)
       .sort()
       .filter((name) => name.endsWith('.yaml') && !written.includes(name))
-    if (others.length > 0)
-      this.warn(`WARNING: ${folder} also contains ${others.join(', ')}: remove what was deleted on the server`)
+    if (others.length > 0) {
+      this.warn(
+        `WARNING: ${folder} also contains ${others.join(', ')}: remove what was deleted on the server`,
+      )
+    }
   }
 }

@@ -23,7 +23,10 @@ export default class Latency extends BenchCommand {
       size: size({summary: 'Message size, at least 8 bytes'}),
       rate: rateFlag({summary: 'Messages per second'}),
       duration: duration({summary: 'How long to publish'}),
-      histogram: text('FILE', 'Save the latency distribution to FILE.histogram (HdrHistogram, milliseconds)'),
+      histogram: text(
+        'FILE',
+        'Save the latency distribution to FILE.histogram (HdrHistogram, milliseconds)',
+      ),
     },
     {size: '8B', rate: '1000', duration: '5s'},
   )
@@ -36,10 +39,19 @@ export default class Latency extends BenchCommand {
     const {flags} = await this.parse(Latency)
     const {rate = 1000, duration = 5000, size = 8, histogram} = flags
     const url = flags['server-b']
-    if (url === undefined) throw new UsageError('--server-b is missing', 'give the server to receive on')
+    if (url === undefined) {
+      throw new UsageError('--server-b is missing', 'give the server to receive on')
+    }
+
     const settings = await this.settings()
-    this.other = {...settings, server: servers({value: url, source: {from: 'flag', name: '--server-b'}})}
-    if (this.other.server.source.from === 'default') throw new UsageError('--server-b names no server')
+    this.other = {
+      ...settings,
+      server: servers({value: url, source: {from: 'flag', name: '--server-b'}}),
+    }
+    if (this.other.server.source.from === 'default') {
+      throw new UsageError('--server-b names no server')
+    }
+
     const msgs = Math.round((rate * duration) / 1000)
     if (msgs < 1) throw new UsageError('--rate and --duration: no messages to send')
 
@@ -69,8 +81,8 @@ export default class Latency extends BenchCommand {
 const fileOf = (path: string): string => (streamAt(path) === undefined ? `${path}.histogram` : path)
 
 /**
- * Reduces the servers in the settings to the one that the connection has chosen, because the benchmark must use the
- * same one.
+ * Reduces the servers in the settings to the one that the connection has chosen, because the
+ * benchmark must use the same one.
  */
 function withConnected(settings: Settings, connection: NatsConnection): Settings {
   const {server} = settings

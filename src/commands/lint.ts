@@ -21,7 +21,11 @@ export default class Lint extends NatsCommand {
     'Shows the effect of each problem, and a command that shows more or fixes it, after asking for confirmation. Critical problems ' +
     'lose or stop messages, or process them twice. Warnings can be intentional, and do not change the exit code without --fail-on. In a system account, ' +
     'which has no streams, this command checks the servers.'
-  static override examples = examples('', 'ORDERS --fail-on warning --skip replicas', '--check unused --idle 7d --json')
+  static override examples = examples(
+    '',
+    'ORDERS --fail-on warning --skip replicas',
+    '--check unused --idle 7d --json',
+  )
   static override contradictions = [{check: ['skip' as const]}]
   static override exitCodes = {
     9: 'a stream or consumer could not be checked',
@@ -49,12 +53,17 @@ export default class Lint extends NatsCommand {
     const checks = check.filter((name) => !skip.includes(name))
 
     const options = {stream: args.stream, checks, idle, flags: sameConnection(flags)}
-    const {report, missing = [], unchecked} = await lint(await this.jetstream(), () => this.servers(), options)
+    const {
+      report,
+      missing = [],
+      unchecked,
+    } = await lint(await this.jetstream(), () => this.servers(), options)
 
     this.log(await renderReport(report))
     for (const warning of shortList([...missing, ...unchecked])) this.warn(`WARNING: ${warning}`)
     const {status} = report
-    const shouldFail = status === 'critical' ? flags['fail-on'] !== 'never' : status === flags['fail-on']
+    const shouldFail =
+      status === 'critical' ? flags['fail-on'] !== 'never' : status === flags['fail-on']
     if (shouldFail) throw new Exit(ExitCode.Different, report)
     if (missing.length > 0 && flags['fail-on'] !== 'never') throw new Exit(ExitCode.Partial, report)
     return report

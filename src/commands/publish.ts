@@ -41,7 +41,10 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
   static override flags = publishFlags
   static override contradictions = [contradictions]
 
-  /** `elapsed` is in nanoseconds. With `--jetstream`, each message has a line with its acknowledgement or error. */
+  /**
+   * `elapsed` is in nanoseconds. With `--jetstream`, each message has a line with its
+   * acknowledgement or error.
+   */
   async run() {
     const {args, flags} = await this.parse(Publish)
     const storing = checkPublish(args, flags)
@@ -56,19 +59,28 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       encoder: flags.ndjson && !flags.encode ? undefined : await this.encoder(flags),
       openDecodedCheck: async () => {
         const {openDecodedCheck} = await import('../lib/codecs/edited.ts')
-        return openDecodedCheck(this.schemaOptions(flags), 'to publish "decoded", pass --encode FORMAT', this.warn)
+        return openDecodedCheck(
+          this.schemaOptions(flags),
+          'to publish "decoded", pass --encode FORMAT',
+          this.warn,
+        )
       },
     })
     if (storing) return this.store(composer, flags)
+
     let logged = 0
     const log = ({subject, data}: Outgoing) => {
-      if (logged++ < MAX_LOGGED_MESSAGES) this.notice(`Published ${data.length} bytes to "${subject}"`)
+      if (logged++ < MAX_LOGGED_MESSAGES) {
+        this.notice(`Published ${data.length} bytes to "${subject}"`)
+      }
     }
+
     const many = composer.single && flags.count > MAX_LOGGED_MESSAGES
     const publisher = new Publisher(await this.connect(), {
       reply: flags.reply,
       timeout: (await this.settings()).timeout.value,
-      onLost: (lost) => this.warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
+      onLost: (lost) =>
+        this.warn(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
       onConfirmed: flags.quiet || many ? undefined : log,
     })
     if (composer.fromStdin && !flags.quiet) this.notice('Reading payload from STDIN')
@@ -77,18 +89,27 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     const started = process.hrtime.bigint()
     const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
     try {
-      await publisher.publishAll(composer, {...flags, oneByOne: !many, signal: this.interrupt, progress})
+      await publisher.publishAll(composer, {
+        ...flags,
+        oneByOne: !many,
+        signal: this.interrupt,
+        progress,
+      })
     } catch (error) {
       progress?.finish()
       throw this.failure(error, publisher)
     }
+
     progress?.finish()
 
     const elapsed = Number(process.hrtime.bigint() - started) / 1e6
     const {messages, bytes} = publisher
     const rate = number(Math.round((messages / elapsed) * 1000))
-    if (messages > MAX_LOGGED_MESSAGES && !flags.quiet)
+
+    if (messages > MAX_LOGGED_MESSAGES && !flags.quiet) {
       this.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
+    }
+
     return {subject: args.subject, messages, bytes, elapsed: Math.round(elapsed * 1e6)}
   }
 
@@ -104,12 +125,23 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     await store(api, composer, flags, {voice, signal: this.interrupt})
   }
 
-  /** Reports how many messages were published before an error. Then the exit code is 9 unless it is more specific. */
+  /**
+   * Reports how many messages were published before an error. Then the exit code is 9 unless it is
+   * more specific.
+   */
   private failure(error: unknown, {messages, bytes}: Publisher): unknown {
     if (messages === 0 && !this.interrupt.aborted) return error
+
     this.warn(`Published ${counted(messages, 'message')} before that`)
-    const partly = error instanceof CliError && [ExitCode.Failed, ExitCode.Usage].includes(error.exitCode as 1 | 2)
+    const partly =
+      error instanceof CliError &&
+      [ExitCode.Failed, ExitCode.Usage].includes(error.exitCode as 1 | 2)
     if (!partly) return error
-    return new CliError(error.message, {exitCode: ExitCode.Partial, hint: error.hint, result: {messages, bytes}})
+
+    return new CliError(error.message, {
+      exitCode: ExitCode.Partial,
+      hint: error.hint,
+      result: {messages, bytes},
+    })
   }
 }

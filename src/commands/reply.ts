@@ -1,5 +1,14 @@
 import {NatsCommand} from '../lib/command.ts'
-import {Args, count, duration, emptyIsNone, examples, Flags, header, mayBeEmpty} from '../lib/flags/flags.ts'
+import {
+  Args,
+  count,
+  duration,
+  emptyIsNone,
+  examples,
+  Flags,
+  header,
+  mayBeEmpty,
+} from '../lib/flags/flags.ts'
 import {encodeFlags} from '../lib/message/encoding.ts'
 import {type Message, parseHeaders} from '../lib/message/headers.ts'
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../lib/message/record.ts'
@@ -23,14 +32,22 @@ Members of the same queue group share the requests.`
     'echo --echo --sleep 100ms --count 10',
   )
   static override args = {
-    subject: Args.string({description: 'Subject to subscribe to (wildcards allowed)', required: true}),
+    subject: Args.string({
+      description: 'Subject to subscribe to (wildcards allowed)',
+      required: true,
+    }),
     body: Args.string({...mayBeEmpty, description: 'Body of the replies'}),
   }
   static override flags = {
     echo: Flags.boolean({
-      summary: 'Reply with the body and headers of the request (default without a body and --command)',
+      summary:
+        'Reply with the body and headers of the request (default without a body and --command)',
     }),
-    command: Flags.string({...emptyIsNone, helpValue: 'COMMAND', summary: 'Reply with the output of this command'}),
+    command: Flags.string({
+      ...emptyIsNone,
+      helpValue: 'COMMAND',
+      summary: 'Reply with the output of this command',
+    }),
     queue: Flags.string({
       ...mayBeEmpty,
       char: 'q',
@@ -52,21 +69,31 @@ Members of the same queue group share the requests.`
     if (flags.queue !== '') checkQueue(flags.queue)
     const encoder = await this.encoder(flags)
     const answer = compileAnswer({...flags, body: args.body, encoder})
+
     // A fixed body that does not fit its schema is a mistake in the command line.
-    if (encoder && args.body !== undefined && !args.body.includes('{{') && !hasWildcard(args.subject)) {
+    if (
+      encoder &&
+      args.body !== undefined &&
+      !args.body.includes('{{') &&
+      !hasWildcard(args.subject)
+    ) {
       encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
     }
+
     const signal = this.untilClosed()
     const nc = await this.connect()
-    if (args.body === undefined && flags.command === undefined && !flags.echo)
+    if (args.body === undefined && flags.command === undefined && !flags.echo) {
       this.notice('No body or command supplied, enabling echo mode')
+    }
+
     await respond(nc, answer, {
       ...flags,
       subject: args.subject,
       concurrent: flags.command === undefined ? Infinity : MAX_COMMANDS,
       signal,
       interrupt: this.interrupt,
-      onReady: () => this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
+      onReady: () =>
+        this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
       onRequest: (request, number) => this.show(request, number),
       onProblem: this.warn,
       onEnd: () => this.notice('Draining...'),

@@ -8,7 +8,8 @@ export default class Request extends RequestCommand {
   readonly impact = 'writes'
   static override summary = 'Send a request and wait for replies'
   static override aliases = ['req']
-  static override description = `The body is the argument, or stdin, with the templates of \`nats publish\`.
+  static override description =
+    `The body is the argument, or stdin, with the templates of \`nats publish\`.
 
 The exit code is 7 without responders, 6 without a reply within --timeout, and 9 if there are fewer replies than --replies. With --count or --send-on newline the remaining requests are still sent, and the exit code is 9.`
   static override examples = [
@@ -25,9 +26,17 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
     {
       ...requestFlags,
       replies: count({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
-      'reply-timeout': duration({summary: 'Maximum wait for another reply, if several are expected'}),
+      'reply-timeout': duration({
+        summary: 'Maximum wait for another reply, if several are expected',
+      }),
       'wait-for-empty': Flags.boolean({summary: 'Wait for replies until one is empty'}),
-      wait: Flags.boolean({char: 'w', allowNo: true, default: true, hidden: true, summary: 'Wait for replies'}),
+      wait: Flags.boolean({
+        char: 'w',
+        allowNo: true,
+        default: true,
+        hidden: true,
+        summary: 'Wait for replies',
+      }),
     },
     {replies: '1', 'reply-timeout': '300ms'},
   )

@@ -1,6 +1,11 @@
 import {CliError, describeError, ExitCode, UsageError} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {type AddressResult, addressUrl, measureRoundTrips, resolveAddresses} from '../lib/connection/rtt.ts'
+import {
+  type AddressResult,
+  addressUrl,
+  measureRoundTrips,
+  resolveAddresses,
+} from '../lib/connection/rtt.ts'
 import type {Settings} from '../lib/connection/settings.ts'
 import {countArg, examples} from '../lib/flags/flags.ts'
 import {duration} from '../lib/output/human.ts'
@@ -24,6 +29,7 @@ export default class Rtt extends NatsCommand {
     const {args} = await this.parse(Rtt)
     const {iterations} = args
     if (iterations < 1) throw new UsageError('ITERATIONS must be at least 1')
+
     const settings = await this.settings()
 
     const servers = settings.server.value
@@ -39,25 +45,38 @@ export default class Rtt extends NatsCommand {
         this.report(measured, iterations, servers.length * addresses.length > 1)
         if (results.length === addresses.length) this.log()
       }
+
       result.push({url: formatUrl(server), results})
     }
 
     const silent = result.filter(({results}) => results.every((one) => 'error' in one))
     if (silent.length === 0) return result
+
     if (silent.length < servers.length) {
       const message = `${silent.length} of ${servers.length} servers did not respond`
       throw new CliError(message, {exitCode: ExitCode.Partial, result})
     }
+
     const {message, exitCode, hint} = describeError(this.firstFailure)
-    const failure = servers.length > 1 ? 'no server responded' : `${FAILED} ${formatUrl(servers[0]!)}: ${message}`
+    const failure =
+      servers.length > 1 ? 'no server responded' : `${FAILED} ${formatUrl(servers[0]!)}: ${message}`
     throw new CliError(failure, {exitCode, hint, result})
   }
 
-  private async measure(server: Server, settings: Settings, iterations: number): Promise<AddressResult> {
+  private async measure(
+    server: Server,
+    settings: Settings,
+    iterations: number,
+  ): Promise<AddressResult> {
     const address = addressUrl(server)
     const time = new Date().toISOString()
     try {
-      return {time, address, url: address, ...(await measureRoundTrips(server, settings, iterations, this.warn))}
+      return {
+        time,
+        address,
+        url: address,
+        ...(await measureRoundTrips(server, settings, iterations, this.warn)),
+      }
     } catch (error) {
       if (error instanceof UsageError) throw error
       this.firstFailure ??= error
@@ -72,6 +91,7 @@ export default class Rtt extends NatsCommand {
       if (withCause) this.warn(`${FAILED} ${address}: ${result.error}`)
       return
     }
+
     const [rtt, min, max, stddev] = [result.rtt, result.min, result.max, result.stddev].map(human)
     this.log(`   ${address}: ${rtt} (min ${min}, max ${max}, stddev ${stddev} of ${iterations})`)
   }

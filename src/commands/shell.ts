@@ -36,6 +36,7 @@ export default class ShellCommand extends NatsCommand {
   async run() {
     const {flags} = await this.parse(ShellCommand)
     if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
+
     // Warns if NATS_URL takes precedence over the context.
     await this.settings()
     const isInteractive = flags.file === undefined && isInputTerminal() && isOutputTerminal()
@@ -47,16 +48,22 @@ export default class ShellCommand extends NatsCommand {
       stopsAtFailure: !isInteractive && !flags['keep-going'],
       warn: (text) => (this.editor ? this.editor.notice(text) : this.warn(text)),
     })
-    // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a prompt.
+
+    // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a
+    // prompt.
     this.passSignals((signal) => {
-      if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) process.exit(toExitCode(signal))
+      if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) {
+        process.exit(toExitCode(signal))
+      }
     })
+
     try {
       if (isInteractive) await this.prompt(shell)
       else await this.runLines(shell, flags)
     } finally {
       await shell.close()
     }
+
     if (shell.exitCode !== 0) throw new Exit(shell.exitCode)
   }
 
@@ -67,6 +74,7 @@ export default class ShellCommand extends NatsCommand {
       const {context, place} = shell
       const editor = createLineEditor(shell)
       this.editor = editor
+
       // Each context has its own prompt and history.
       while (isOpen && shell.place === place) {
         for (const text of shell.ignoredChanges()) editor.notice(text)
@@ -77,44 +85,59 @@ export default class ShellCommand extends NatsCommand {
           if (saved) editor.keep(saved)
           isOpen = (await editor.lend(() => shell.run(command))) !== 'exit'
         }
+
         if (shell.signal && shell.signal !== 'SIGINT') throw new Exit(toExitCode(shell.signal))
         isOpen &&= !editor.isClosed
       }
+
       editor.close()
     }
   }
 
-  private async runLines(shell: Shell, {file, 'keep-going': keepGoing}: {file?: string; 'keep-going'?: boolean}) {
+  private async runLines(
+    shell: Shell,
+    {file, 'keep-going': keepGoing}: {file?: string; 'keep-going'?: boolean},
+  ) {
     const input = file === undefined ? openStdin() : createReadStream(file)
     const reader = new CommandReader()
     let number = 0
+
     let begun = 0
     let failed = 0
     let failedSwitch: number | undefined
     const run = async (command: string) => {
       if (failedSwitch !== undefined && !/^\s*(#|$)/.test(command)) throw switchError(failedSwitch)
+
       const code = await shell.run(command)
       if (shell.hasFailedSwitch) failedSwitch = begun
       if (shell.signal) throw new Exit(toExitCode(shell.signal))
+
       for (const text of shell.ignoredChanges()) this.warn(text)
       if (code === 'exit' || code === 0) return code
+
       failed++
       const message = `line ${begun} ended with exit code ${code}`
       if (!keepGoing) throw new CliError(message, {exitCode: code})
+
       this.warn(message)
       return code
     }
-    for await (const lines of readLines(toUtf8(input), MAX_LINE_BYTES))
+
+    for await (const lines of readLines(toUtf8(input), MAX_LINE_BYTES)) {
       for (const line of lines) {
         number++
         if (!reader.isOpen) begun = number
         const command = reader.add(line.toString().replace(/\r$/, ''))
         if (command !== undefined && (await run(command)) === 'exit') return
       }
+    }
+
     // An incomplete command fails, and reports what is missing.
     const rest = reader.take()
     if (rest !== undefined) await run(rest)
-    if (failed > 0) throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
+    if (failed > 0) {
+      throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
+    }
   }
 }
 
@@ -124,7 +147,11 @@ const switchError = (line: number) =>
     hint: 'the script ends here, because further lines would use the previous server',
   })
 
-/** Reads lines until they are a whole command. @returns undefined if there is none */
+/**
+ * Reads lines until they are a whole command.
+ *
+ * @returns undefined if there is none
+ */
 async function readCommand(editor: LineEditor): Promise<string | undefined> {
   const reader = new CommandReader()
   for (;;) {

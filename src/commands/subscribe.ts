@@ -37,25 +37,40 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     '--stream ORDERS --durable DISPATCH --ack --count 10',
   )
   static override args = {
-    subjects: Args.string({multiple: true, description: 'Subjects to subscribe to; * and > are wildcards'}),
+    subjects: Args.string({
+      multiple: true,
+      description: 'Subjects to subscribe to; * and > are wildcards',
+    }),
   }
   static override flags = subscribeFlags
   static override contradictions = contradictions
 
-  /** `--headers-only` omits the body, `--subjects-only` also the headers. Reports are a single object. */
+  /**
+   * `--headers-only` omits the body, `--subjects-only` also the headers. Reports are a single
+   * object.
+   */
   async run() {
     const {args, flags} = await this.parse(Subscribe)
     const {interrupt} = this
     const {subjects = []} = args
     checkRequest(subjects, flags)
+
     const {timeout} = this.globals
-    if (timeout && flags.wait === undefined && !flags['terminate-at-end'])
-      this.notice(`--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`)
-    const printing = await this.printing(hidesBodies(flags) ? {...flags, decode: 'none'} : flags, printedKind(flags))
+    if (timeout && flags.wait === undefined && !flags['terminate-at-end']) {
+      this.notice(
+        `--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`,
+      )
+    }
+
+    const printing = await this.printing(
+      hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
+      printedKind(flags),
+    )
     const output = new OutputStream()
     const acknowledger = mayAcknowledge(flags) ? await this.openAcknowledger(flags) : undefined
     const {filter} = printing
-    const isWanted: Filter | undefined = filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered))
+    const isWanted: Filter | undefined =
+      filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered))
     const {sink, result} = await openSink(flags, printing, output, this.warn, acknowledger)
 
     const reading = readsStream(flags)
@@ -67,7 +82,12 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     return result?.()
   }
 
-  private async receive(given: string[], flags: SubscribeFlags, sink: MessageSink, isWanted?: Filter): Promise<void> {
+  private async receive(
+    given: string[],
+    flags: SubscribeFlags,
+    sink: MessageSink,
+    isWanted?: Filter,
+  ): Promise<void> {
     const nc = await this.connect()
     const prefix = inboxPrefix(nc)
     const plan: ReceptionOptions = {
@@ -79,11 +99,17 @@ export default class Subscribe extends NatsCommand<MessageLine> {
       isWanted,
       replies: flags['match-replies'] ? `${prefix}.>` : undefined,
     }
+
     const ready = () => flags.raw || writesFiles(flags) || this.describe(plan, flags)
     await new Reception(plan, sink, {ready, warn: this.warn}).run(nc, this.interrupt)
   }
 
-  private async read(subjects: string[], flags: SubscribeFlags, sink: MessageSink, isWanted?: Filter): Promise<void> {
+  private async read(
+    subjects: string[],
+    flags: SubscribeFlags,
+    sink: MessageSink,
+    isWanted?: Filter,
+  ): Promise<void> {
     const {readStream} = await import('../lib/subscribe/stream/read.ts')
     const log = {notice: writesFiles(flags) ? () => {} : this.notice, warn: this.warn}
     await readStream(await this.jetstream(), subjects, flags, sink, this.interrupt, log, isWanted)
@@ -96,7 +122,9 @@ export default class Subscribe extends NatsCommand<MessageLine> {
 
   private describe({subjects, replies, ignore}: ReceptionOptions, {ack}: SubscribeFlags): void {
     if (replies) this.notice(`Matching replies with inbox prefix ${replies}`)
-    this.notice(`Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`)
+    this.notice(
+      `Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`,
+    )
     if (ignore.length > 0) this.notice(`Ignored subjects: ${ignore.join(', ')}`)
   }
 }

@@ -1,7 +1,16 @@
 import {CliError, ExitCode} from '../lib/base/errors.ts'
 import {delay} from '../lib/base/timer.ts'
 import {NatsCommand} from '../lib/command.ts'
-import {Args, count, examples, Flags, limit, text, valueFlag, withFallbacks} from '../lib/flags/flags.ts'
+import {
+  Args,
+  count,
+  examples,
+  Flags,
+  limit,
+  text,
+  valueFlag,
+  withFallbacks,
+} from '../lib/flags/flags.ts'
 import {writeNamedFile} from '../lib/os/files.ts'
 import {showLive} from '../lib/output/live-screen.ts'
 import {
@@ -16,27 +25,50 @@ import {
 import {parseSeconds} from '../lib/system/flags.ts'
 import {onlyServer} from '../lib/system/servers.ts'
 
-/** The default page size of servers. The order is applied here too, to keep equal connections in place. */
+/**
+ * The default page size of servers. The order is applied here too, to keep equal connections in
+ * place.
+ */
 const PAGE = 1024
 
-const seconds = valueFlag('SECONDS', 'a time; give seconds or a duration, for example 2 or 500ms', parseSeconds)
+const seconds = valueFlag(
+  'SECONDS',
+  'a time; give seconds or a duration, for example 2 or 500ms',
+  parseSeconds,
+)
 
 export default class Top extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Monitor a server's connections"
   static override description =
     'Keys: o and O change the order, s shows subscriptions, d host names, b exact numbers, and q quits. With --json, --output or --delimiter the result is printed once, by default after two samples, needed for rates.'
-  static override examples = examples('n1 --sort bytes_to', 'n1 --json', 'n1 --output - --delimiter ,')
-  static override args = {name: Args.string({description: 'Name or id of the server (default: the only one)'})}
+  static override examples = examples(
+    'n1 --sort bytes_to',
+    'n1 --json',
+    'n1 --output - --delimiter ,',
+  )
+  static override args = {
+    name: Args.string({description: 'Name or id of the server (default: the only one)'}),
+  }
   static override flags = {
     conns: count({char: 'n', default: 1024, summary: 'Maximum number of connections'}),
-    ...withFallbacks({interval: seconds({char: 'd', summary: 'Time between updates'})}, {interval: '1'}),
+    ...withFallbacks(
+      {interval: seconds({char: 'd', summary: 'Time between updates'})},
+      {interval: '1'},
+    ),
     sort: Flags.string({options: SORT_ORDERS, default: 'cid', summary: 'Order of the connections'}),
     lookup: Flags.boolean({summary: 'Show host names instead of addresses'}),
     subs: Flags.boolean({summary: 'Show the subscriptions of each connection'}),
     raw: Flags.boolean({char: 'b', summary: 'Show exact numbers'}),
-    'max-refresh': {...limit(0)({summary: 'Stop after this many updates', meaning: 'no limit'}), char: 'r' as const},
-    output: Flags.string({char: 'o', helpValue: 'FILE', summary: 'Write the result to a file, or - for stdout'}),
+    'max-refresh': {
+      ...limit(0)({summary: 'Stop after this many updates', meaning: 'no limit'}),
+      char: 'r' as const,
+    },
+    output: Flags.string({
+      char: 'o',
+      helpValue: 'FILE',
+      summary: 'Write the result to a file, or - for stdout',
+    }),
     delimiter: text('TEXT', 'Write only the connections, with this column delimiter'),
   }
 
@@ -52,6 +84,7 @@ export default class Top extends NatsCommand {
     const {timeout} = await this.settings()
     const servers = await this.servers()
     const name = args.name ?? (await onlyServer(servers))
+
     const read = createTopReader(servers, await this.connect(), timeout.value, name)
     const next = async () => {
       const options = {subscriptions: view.subs, sort: view.sort, limit: Math.max(conns, PAGE)}
@@ -59,6 +92,7 @@ export default class Top extends NatsCommand {
       if (view.lookup) await hosts.find(reading.connections)
       return reading
     }
+
     const shown = (reading: TopReading) => ({
       ...reading,
       connections: firstConnections(reading.connections, view.sort, conns),
@@ -66,18 +100,34 @@ export default class Top extends NatsCommand {
 
     if (!this.jsonOutput && output === undefined && delimiter === undefined) {
       const press = (key: string) => changeView(view, key)
-      const options = {interval, interrupt: this.interrupt, press, keys: () => KEYS, count: updates || Infinity}
+      const options = {
+        interval,
+        interrupt: this.interrupt,
+        press,
+        keys: () => KEYS,
+        count: updates || Infinity,
+      }
       return showLive(next, (reading) => renderTop(shown(reading), view), options)
     }
+
     for (let update = 1; update < (updates || 2); update++) {
       await next()
       await delay(interval)
     }
+
     const result = shown(await next())
-    if (result.problem) throw new CliError(`${name}: ${result.problem}`, {exitCode: ExitCode.Timeout})
-    const text = delimiter === undefined ? renderTop(result, view) : renderDelimited(result, view, delimiter).trimEnd()
+    if (result.problem) {
+      throw new CliError(`${name}: ${result.problem}`, {exitCode: ExitCode.Timeout})
+    }
+
+    const text =
+      delimiter === undefined
+        ? renderTop(result, view)
+        : renderDelimited(result, view, delimiter).trimEnd()
+
     if (output === undefined || output === '-') this.log(text)
     else writeNamedFile(output, `${text}\n`, this.warn)
+
     return result
   }
 }
@@ -85,9 +135,14 @@ export default class Top extends NatsCommand {
 const KEYS = ['o, O: order', 's: subscriptions', 'd: host names', 'b: exact numbers', 'q: quit']
 
 /** Handles a key. */
-function changeView(view: {sort: string; subs: boolean; lookup: boolean; raw: boolean}, key: string): void {
+function changeView(
+  view: {sort: string; subs: boolean; lookup: boolean; raw: boolean},
+  key: string,
+): void {
   const step = {o: 1, O: -1}[key]
-  if (step) view.sort = SORT_ORDERS.at((SORT_ORDERS.indexOf(view.sort) + step) % SORT_ORDERS.length)!
+  if (step) {
+    view.sort = SORT_ORDERS.at((SORT_ORDERS.indexOf(view.sort) + step) % SORT_ORDERS.length)!
+  }
   if (key === 's') view.subs = !view.subs
   if (key === 'd') view.lookup = !view.lookup
   if (key === 'b') view.raw = !view.raw

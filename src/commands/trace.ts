@@ -37,19 +37,30 @@ export default class Trace extends NatsCommand {
     const {subject, payload = ''} = args
     const {deliver = false} = flags
     checkSubject(subject)
+
     const headers = parseHeaders(flags.header)
     const reserved = headers.find(([name]) => RESERVED.test(name))
-    if (reserved) throw new UsageError(`the header ${reserved[0]} is reserved for the trace`, 'remove it')
+    if (reserved) {
+      throw new UsageError(`the header ${reserved[0]} is reserved for the trace`, 'remove it')
+    }
 
     const {timeout} = await this.settings()
     const message = {subject, headers, data: Buffer.from(payload)}
-    const hops = await traceMessage(await this.connect(), message, {deliver, timeout: timeout.value})
+    const hops = await traceMessage(await this.connect(), message, {
+      deliver,
+      timeout: timeout.value,
+    })
     const route = toRoute(subject, deliver, hops)
 
     this.log(renderRoute(route, flags.timestamp))
-    if (hops[0]!.error)
-      throw new CliError(`not permitted to publish to "${subject}"`, {exitCode: ExitCode.Auth, result: route})
+    if (hops[0]!.error) {
+      throw new CliError(`not permitted to publish to "${subject}"`, {
+        exitCode: ExitCode.Auth,
+        result: route,
+      })
+    }
     if (route.recipients > 0 || route.untraced.length > 0) return route
+
     const problem = `the message ${deliver ? 'had' : 'would have'} no recipients`
     throw new CliError(problem, {exitCode: ExitCode.NoResponders, result: route})
   }

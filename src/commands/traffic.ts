@@ -49,21 +49,38 @@ export default class Traffic extends WatchCommand<Round> {
     let before: {at: number; counts: Map<string, Total>} | undefined
     const next = async (): Promise<Round> => {
       if (failure) throw failure
+
       const now = {at: performance.now(), counts: new Map<string, Total>(counts)}
       const traffic = [...now.counts]
         .sort(([a, most], [b, more]) => Number(more.msgs) - Number(most.msgs) || (a < b ? -1 : 1))
         .map(([kind, total]) => {
           const last = before && (before.counts.get(kind) ?? NO_TRAFFIC)
-          return {kind, total, per_second: trafficRate(total, last, now.at - (before?.at ?? now.at))}
+          return {
+            kind,
+            total,
+            per_second: trafficRate(total, last, now.at - (before?.at ?? now.at)),
+          }
         })
       before = now
       return {time: new Date().toISOString(), traffic}
     }
+
     const draw = ({traffic}: Round) => {
       if (traffic.length === 0) return 'Waiting for messages...'
-      const rows = traffic.map(({kind, total, per_second}) => [kind, showTraffic(total), showTraffic(per_second)])
-      return renderTable(`Traffic on ${args.subjects} at ${dateTime(new Date())}`, ['Kind', 'Total', 'Total / s'], rows)
+
+      const rows = traffic.map(({kind, total, per_second}) => [
+        kind,
+        showTraffic(total),
+        showTraffic(per_second),
+      ])
+
+      return renderTable(
+        `Traffic on ${args.subjects} at ${dateTime(new Date())}`,
+        ['Kind', 'Total', 'Total / s'],
+        rows,
+      )
     }
+
     await this.watch(next, draw, flags.interval)
   }
 }

@@ -1,5 +1,12 @@
 import {isSystem, selectedOperator} from '../lib/auth/select.ts'
-import {type Account, ignoreBroken, listAccounts, listRoles, listUsers, operators} from '../lib/auth/store.ts'
+import {
+  type Account,
+  ignoreBroken,
+  listAccounts,
+  listRoles,
+  listUsers,
+  operators,
+} from '../lib/auth/store.ts'
 import type {GivenWords} from './line.ts'
 import type {Candidate} from './shells.ts'
 
@@ -8,14 +15,17 @@ function accounts({'--operator': flag, operator: arg, account}: GivenWords): Acc
   const wanted = [flag, arg].flat().at(-1) ?? selectedOperator()
   const all = operators(ignoreBroken)
   const chosen = all.filter(({name}) => name === wanted)
-  const found = (chosen.length > 0 ? chosen : all).flatMap((operator) => listAccounts(operator, ignoreBroken))
+  const found = (chosen.length > 0 ? chosen : all).flatMap((operator) =>
+    listAccounts(operator, ignoreBroken),
+  )
   const named = found.filter(({name}) => account?.includes(name))
   return named.length > 0 ? named : found
 }
 
 /** Names in the store of operators, accounts and users. */
 export const authNames = {
-  operator: (): Candidate[] => operators(ignoreBroken).map(({name, claims}) => ({value: name, about: claims.sub})),
+  operator: (): Candidate[] =>
+    operators(ignoreBroken).map(({name, claims}) => ({value: name, about: claims.sub})),
   'auth account': (given: GivenWords): Candidate[] =>
     accounts({...given, account: []}).map((account) => ({
       value: account.name,
@@ -23,7 +33,10 @@ export const authNames = {
     })),
   user: (given: GivenWords): Candidate[] =>
     accounts(given).flatMap((account) =>
-      listUsers(account, ignoreBroken).map(({name}) => ({value: name, about: `account ${account.name}`})),
+      listUsers(account, ignoreBroken).map(({name}) => ({
+        value: name,
+        about: `account ${account.name}`,
+      })),
     ),
   role: (given: GivenWords): Candidate[] =>
     accounts(given).flatMap((account) =>

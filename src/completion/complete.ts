@@ -13,18 +13,30 @@ type ReadFile = (name: string) => string
 const MAX_CANDIDATES = 1000
 
 /**
- * Runs `nats __complete SHELL …` for the script of a shell. It prints `files`, `folders` or `names`, followed by the
- * names, one on each line. `nats --completion-bash WORD…` is the same for the scripts of the Go client.
+ * Runs `nats __complete SHELL …` for the script of a shell. It prints `files`, `folders` or
+ * `names`, followed by the names, one on each line. `nats --completion-bash WORD…` is the same for
+ * the scripts of the Go client.
  *
  * @throws any error; the caller must not print it into the user's command line
  */
-export async function complete([entry, ...args]: string[], readFile: ReadFile, live: typeof names): Promise<void> {
-  const lines = entry === '__complete' ? await forShell(args, readFile, live) : await forGoClient(args, readFile, live)
+export async function complete(
+  [entry, ...args]: string[],
+  readFile: ReadFile,
+  live: typeof names,
+): Promise<void> {
+  const lines =
+    entry === '__complete'
+      ? await forShell(args, readFile, live)
+      : await forGoClient(args, readFile, live)
   write(lines.map((line) => `${line}\n`).join(''))
   flush()
 }
 
-async function forShell([shell = '', ...args]: string[], readFile: ReadFile, live: typeof names): Promise<string[]> {
+async function forShell(
+  [shell = '', ...args]: string[],
+  readFile: ReadFile,
+  live: typeof names,
+): Promise<string[]> {
   const read = shells[shell]!.read(args)
   if (read === 'files') return [read]
   const found = await findCandidates(read.words, readFile, live)
@@ -33,9 +45,14 @@ async function forShell([shell = '', ...args]: string[], readFile: ReadFile, liv
 }
 
 /**
- * Returns only names without special characters: the script passes them to `compgen -W`, which runs commands in `$()`.
+ * Returns only names without special characters: the script passes them to `compgen -W`, which runs
+ * commands in `$()`.
  */
-async function forGoClient(args: string[], readFile: ReadFile, live: typeof names): Promise<string[]> {
+async function forGoClient(
+  args: string[],
+  readFile: ReadFile,
+  live: typeof names,
+): Promise<string[]> {
   // The zsh script passes the program's name too.
   const found = await findCandidates(args[0] === 'nats' ? args.slice(1) : args, readFile, live)
   const values = Array.isArray(found) ? found.map(({value}) => value) : []
@@ -59,11 +76,15 @@ export async function findCandidates(
   const line = readLine(words, root, (name) => read(`help/${name}`))
   const {node, given, word, lead, declared} = line
   if (line.isFlag) return select(flagsFor(line), word)
+
   const plugins = node === root ? listPlugins(root) : []
   // Only the plugin knows its arguments.
   if (!line.isCommand && plugins.some(({name}) => words.includes(name))) return 'files'
+
   const commands = line.isCommand ? commandsFor(line, plugins) : []
-  if (!declared) return select(line.command && !word && commands.length === 0 ? flagsFor(line) : commands, word)
+  if (!declared) {
+    return select(line.command && !word && commands.length === 0 ? flagsFor(line) : commands, word)
+  }
   if (declared.options) return select(declared.options, word, lead)
 
   const {name, helpValue} = declared
@@ -72,6 +93,7 @@ export async function findCandidates(
   if (kind === 'folder') return 'folders'
   if (kind === 'topic') return select(commandsFor({...line, node: root}, []), word)
   if (!kind || kind === 'new') return select(commands, word)
+
   const found = await names({kind, word, given})
   // A name that starts with a dash would be read as a flag.
   const others = found.filter(({value}) => !given[name]?.includes(value) && !value.startsWith('-'))
@@ -92,14 +114,16 @@ function commandsFor({node, word}: CommandLine, plugins: Plugin[]): Candidate[] 
 /** Flags that can still be given. `--no-…` is offered after `--n`. */
 function flagsFor({flags, given, word, command}: CommandLine): Candidate[] {
   const isGiven = (name: string) =>
-    given[`--${name}`]?.some((value) => value !== false) || given[`--${name.replace(/^no-/, '')}`]?.includes(false)
+    given[`--${name}`]?.some((value) => value !== false) ||
+    given[`--${name.replace(/^no-/, '')}`]?.includes(false)
   const pairs = (command?.contradictions ?? []).flatMap(Object.entries) as [string, string[]][]
   const excluded = pairs.flatMap(([flag, others]) => [
     ...(isGiven(flag) ? others : []),
     ...(others.some(isGiven) ? [flag] : []),
   ])
   const open = flags.filter(
-    ({name, hidden, multiple}) => !hidden && !excluded.includes(name) && (multiple || !given[`--${name}`]),
+    ({name, hidden, multiple}) =>
+      !hidden && !excluded.includes(name) && (multiple || !given[`--${name}`]),
   )
   const named = open.flatMap(({name, allowNo, summary: about}) => [
     {value: `--${name}`, about},
@@ -108,10 +132,17 @@ function flagsFor({flags, given, word, command}: CommandLine): Candidate[] {
   return [...named, {value: '--help', about: 'Show help'}]
 }
 
-/** The candidates that match and can be shown safely. @param lead text before the value in the same word */
+/**
+ * The candidates that match and can be shown safely.
+ *
+ * @param lead text before the value in the same word
+ */
 function select(candidates: (Candidate | string)[], word: string, lead = ''): Candidate[] {
-  const all = candidates.map((candidate) => (typeof candidate === 'string' ? {value: candidate} : candidate))
-  const isSafe = ({value}: Candidate) => value !== '' && !/[\t\n]/.test(value) && sanitize(value) === value
+  const all = candidates.map((candidate) =>
+    typeof candidate === 'string' ? {value: candidate} : candidate,
+  )
+  const isSafe = ({value}: Candidate) =>
+    value !== '' && !/[\t\n]/.test(value) && sanitize(value) === value
   return limited(matching(all.filter(isSafe), word)).map(({value, about}) => ({
     value: lead + value,
     about: about && sanitize(about.replace(/\s+/g, ' ')),

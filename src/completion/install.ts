@@ -10,14 +10,22 @@ import type {ShellName} from './shells.ts'
  * @returns the file, and instructions for the user
  * @throws CliError (8) when the file exists with other content
  */
-export function install({script, place}: ShellName, {force}: {force?: boolean}): {file: string; next: string} {
-  const {file, next} = place({data: dataHome(), config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config')})
+export function install(
+  {script, place}: ShellName,
+  {force}: {force?: boolean},
+): {file: string; next: string} {
+  const {file, next} = place({
+    data: dataHome(),
+    config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'),
+  })
   const before = readIfExists(file)
-  if (before !== undefined && before !== script && !force)
+  if (before !== undefined && before !== script && !force) {
     throw new CliError(`${file} exists with different content`, {
       exitCode: ExitCode.Conflict,
       hint: 'replace it with --force',
     })
+  }
+
   makeFolder(dirname(file))
   replaceFile(file, script, 0o644)
   return {file, next}

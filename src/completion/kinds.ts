@@ -1,12 +1,13 @@
 import type {GivenWords} from './line.ts'
 
 /**
- * The kinds of names that can be completed, each with the arguments (`stream`) and flags (`--peer`) that take them. An
- * entry can also be the placeholder that help shows for the value of a flag (`STREAM`). A command or topic before the
- * name restricts the entry to that command or topic. Such entries take precedence.
+ * The kinds of names that can be completed, each with the arguments (`stream`) and flags (`--peer`)
+ * that take them. An entry can also be the placeholder that help shows for the value of a flag
+ * (`STREAM`). A command or topic before the name restricts the entry to that command or topic. Such
+ * entries take precedence.
  *
- * `server` is an address, `member` the name of a server of the system, `topic` a command or topic of this program, and
- * `new` a name that does not exist yet.
+ * `server` is an address, `member` the name of a server of the system, `topic` a command or topic
+ * of this program, and `new` a name that does not exist yet.
  */
 const PLACES = {
   stream: 'stream, export names, stream:copy source, subscribe --stream, STREAM',
@@ -64,10 +65,15 @@ const KINDS = new Map(
 )
 
 /** The kind of names to complete, the word at the cursor, and the other arguments and flags. */
-export type NameQuery = {kind: Exclude<NameKind, 'file' | 'folder' | 'topic' | 'new'>; word: string; given: GivenWords}
+export type NameQuery = {
+  kind: Exclude<NameKind, 'file' | 'folder' | 'topic' | 'new'>
+  word: string
+  given: GivenWords
+}
 
 /**
- * The kind of names that an argument (`stream`) or the value of a flag (`--mirror`, in help `STREAM`) takes.
+ * The kind of names that an argument (`stream`) or the value of a flag (`--mirror`, in help
+ * `STREAM`) takes.
  *
  * @param id the command, such as `stream:cluster:step-down`
  * @returns undefined for other text

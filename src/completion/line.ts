@@ -3,7 +3,9 @@ import type {Arg, Command, Flag} from '../help/help.ts'
 import {flagTable, flagWord} from '../lib/base/flag-words.ts'
 import {flagTableWithAliases} from '../lib/flags/aliases.ts'
 
-/** Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans. */
+/**
+ * Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans.
+ */
 export type GivenWords = {[name: string]: (string | boolean)[]}
 
 /** A command line up to the cursor. */
@@ -33,17 +35,23 @@ export type CommandLine = {
  * @param words the words after the program's name; the last one may be empty
  * @param help reads the help of a command, or of the global flags: `stream/info`, `global-flags`
  */
-export function readLine(words: string[], root: Node, help: (name: string) => unknown): CommandLine {
+export function readLine(
+  words: string[],
+  root: Node,
+  help: (name: string) => unknown,
+): CommandLine {
   const globalFlags = help('global-flags') as Record<string, Flag>
   const given: GivenWords = {}
   const give = (name: string, value: string | boolean) => {
     given[name] = [...(given[name] ?? []), value]
   }
+
   let node = root
   let command: Command | undefined
   let flags = globalFlags
   let table = flagTable(flags)
   let args = 0
+
   /** A flag whose value is the next word. */
   let open: Flag | undefined
   let onlyArguments = false
@@ -93,6 +101,7 @@ export function readLine(words: string[], root: Node, help: (name: string) => un
     isFlag: false,
     isCommand: false,
   }
+
   const toDeclared = (flag: Flag) => ({...flag, name: `--${flag.name}`})
   if (open) return {...line, declared: toDeclared(open)}
   if (onlyArguments) return {...line, declared: argument()}
@@ -101,6 +110,7 @@ export function readLine(words: string[], root: Node, help: (name: string) => un
   const {written, attached} = flagWord(last)
   const flag = attached ? table.get(written) : undefined
   if (flag?.type !== 'option') return {...line, isFlag: true}
+
   const lead = leadOf(last)
   return {...line, word: last.slice(lead.length), lead, declared: toDeclared(flags[flag.name]!)}
 }
@@ -108,4 +118,5 @@ export function readLine(words: string[], root: Node, help: (name: string) => un
 const isFlag = (word: string) => word.length > 1 && word.startsWith('-')
 
 /** The part of a word before the value of a flag: `--context=`, `-s`. */
-const leadOf = (word: string) => (word.startsWith('--') ? word.slice(0, word.indexOf('=') + 1) : word.slice(0, 2))
+const leadOf = (word: string) =>
+  word.startsWith('--') ? word.slice(0, word.indexOf('=') + 1) : word.slice(0, 2)

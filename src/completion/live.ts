@@ -32,15 +32,23 @@ const DAY_MS = 86_400_000
 /** Kinds of names that only a server knows. */
 type LiveKind = Exclude<
   NameQuery['kind'],
-  'context' | 'server' | 'plugin' | 'schema' | 'error' | 'operator' | 'auth account' | 'user' | 'role'
+  | 'context'
+  | 'server'
+  | 'plugin'
+  | 'schema'
+  | 'error'
+  | 'operator'
+  | 'auth account'
+  | 'user'
+  | 'role'
 >
 
 /** Kinds of names that only the system account can list. */
 const SYSTEM_KINDS: LiveKind[] = ['member', 'cluster', 'account']
 
 /**
- * Returns the names on the server that the flags, environment and context select. If it does not respond in time, these
- * are the names received until then, or those in the cache.
+ * Returns the names on the server that the flags, environment and context select. If it does not
+ * respond in time, these are the names received until then, or those in the cache.
  *
  * @throws UsageError for invalid connection settings
  */
@@ -55,7 +63,10 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
 
   const found = new Set<string>()
   const late = new Promise<false>((resolve) => void setTimeout(resolve, MAX_WAIT_MS, false))
-  const isComplete = await Promise.race([requestNames(settings, kind, place, found).catch(() => false), late])
+  const isComplete = await Promise.race([
+    requestNames(settings, kind, place, found).catch(() => false),
+    late,
+  ])
   const names = [...found].filter(Boolean)
   if (isComplete) writeCache(file, names)
   return isComplete || names.length > 0 ? names : (cached?.names ?? [])
@@ -65,7 +76,8 @@ type Place = ReturnType<typeof placeOf>
 
 /** The names on the command line that the requests need. */
 function placeOf(word: string, given: GivenWords) {
-  const first = (...names: string[]) => names.flatMap((name) => given[name] ?? [])[0] as string | undefined
+  const first = (...names: string[]) =>
+    names.flatMap((name) => given[name] ?? [])[0] as string | undefined
   return {
     stream: first('stream', '--stream'),
     consumer: first('consumer', '--consumer'),
@@ -76,11 +88,27 @@ function placeOf(word: string, given: GivenWords) {
   }
 }
 
-/** Adds names to `found` as they arrive. @returns true when they are complete */
-async function requestNames(settings: Settings, kind: LiveKind, place: Place, found: Set<string>): Promise<boolean> {
+/**
+ * Adds names to `found` as they arrive.
+ *
+ * @returns true when they are complete
+ */
+async function requestNames(
+  settings: Settings,
+  kind: LiveKind,
+  place: Place,
+  found: Set<string>,
+): Promise<boolean> {
   // To read such a setting, 1Password would prompt the user.
   const {creds, nkey, jwt, seed, tlscert, tlskey, tlsca} = settings
-  if ([creds, nkey, jwt, seed, tlscert, tlskey, tlsca].some((setting) => setting?.value.startsWith('op:'))) return false
+  if (
+    [creds, nkey, jwt, seed, tlscert, tlskey, tlsca].some((setting) =>
+      setting?.value.startsWith('op:'),
+    )
+  ) {
+    return false
+  }
+
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
   const complete = await withServersOfNsc({...settings, timeout})
   const system = SYSTEM_KINDS.includes(kind) ? withSystemLogin(complete) : undefined
@@ -95,13 +123,17 @@ type List = (api: JetStreamApi, place: Place, add: (name: string) => void) => Pr
 const ofServers =
   (kind: Monitored, names: (answer: Answer) => string[]): List =>
   async (api, _, add) => {
-    await new LiveServers(api.connection, api.timeout).ask({kind}, (answer) => names(answer).forEach(add))
+    await new LiveServers(api.connection, api.timeout).ask({kind}, (answer) =>
+      names(answer).forEach(add),
+    )
   }
 
 const ofServices =
   (names: (info: Info) => string[]): List =>
   async (api, {service}, add) => {
-    await new Services(api.connection, api.timeout).ask('INFO', {name: service}, (info) => names(info).forEach(add))
+    await new Services(api.connection, api.timeout).ask('INFO', {name: service}, (info) =>
+      names(info).forEach(add),
+    )
   }
 
 const warn = () => {}
@@ -120,8 +152,9 @@ const lists: Record<LiveKind, List> = {
   subject: async (api, {stream, filter}, add) => {
     // Listing the subjects of all streams is expensive for the server.
     if (!stream && filter === '>') return
-    for (const name of stream ? [stream] : await streamNames(api, filter))
+    for (const name of stream ? [stream] : await streamNames(api, filter)) {
       for await (const subjects of subjectPages(api, name, filter)) subjects.forEach(add)
+    }
   },
   'kv bucket': async (api, _, add) => (await bucketNames(api, KV)).forEach(add),
   key: async (api, {bucket: name = '', filter}, add) => {
@@ -151,7 +184,10 @@ const cacheFile = (question: unknown) =>
 /** @returns undefined if there is no entry; its age is in milliseconds */
 function readCache(file: string): {names: string[]; age: number} | undefined {
   try {
-    return {names: JSON.parse(readFileSync(file, 'utf8')), age: Math.abs(Date.now() - statSync(file).mtimeMs)}
+    return {
+      names: JSON.parse(readFileSync(file, 'utf8')),
+      age: Math.abs(Date.now() - statSync(file).mtimeMs),
+    }
   } catch {
     return undefined
   }
@@ -165,6 +201,7 @@ function writeCache(file: string, names: string[]): void {
       const path = join(cacheFolder(), name)
       if (Date.now() - statSync(path).mtimeMs > DAY_MS) rmSync(path)
     }
+
     const temporary = `${file}.${process.pid}`
     writeWhole(temporary, JSON.stringify(names), {flags: 'w', mode: 0o600})
     renameFile(temporary, file)

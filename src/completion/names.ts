@@ -23,14 +23,20 @@ const local = {
   },
   error: async () => {
     const {readErrorCodes} = await import('../lib/error-codes/table.ts')
-    return readErrorCodes().map(({error_code, description}) => ({value: `${error_code}`, about: description}))
+    return readErrorCodes().map(({error_code, description}) => ({
+      value: `${error_code}`,
+      about: description,
+    }))
   },
 }
 const isLocal = (kind: NameQuery['kind']): kind is keyof typeof local => kind in local
 
-/** Kinds of names in the store of operators. The code that reads the store is loaded only for them. */
+/**
+ * Kinds of names in the store of operators. The code that reads the store is loaded only for them.
+ */
 const inStore = ['operator', 'auth account', 'user', 'role'] as const
-const isInStore = (kind: NameQuery['kind']): kind is (typeof inStore)[number] => inStore.some((known) => known === kind)
+const isInStore = (kind: NameQuery['kind']): kind is (typeof inStore)[number] =>
+  inStore.some((known) => known === kind)
 
 /** Returns the existing names of a kind, or none if they cannot be read. */
 export async function names(question: NameQuery): Promise<Candidate[]> {
@@ -38,10 +44,13 @@ export async function names(question: NameQuery): Promise<Candidate[]> {
     const {kind} = question
     if (isLocal(kind)) return await local[kind]()
     if (isInStore(kind)) return (await import('./auth-names.ts')).authNames[kind](question.given)
+
     const {liveNames} = await import('./live.ts')
     const found = await liveNames(kind, question)
+
     // Streams of buckets are only offered after the first letter.
-    const wanted = kind === 'stream' && !question.word ? found.filter((name) => !isSystemStream(name)) : found
+    const wanted =
+      kind === 'stream' && !question.word ? found.filter((name) => !isSystemStream(name)) : found
     return wanted.map((value) => ({value}))
   } catch {
     return []
@@ -53,6 +62,8 @@ function servers(): Candidate[] {
   const urls = listContexts().contexts.flatMap(({name, context}) =>
     context.url.split(',').map((url) => ({value: url.trim(), about: `context ${name}`})),
   )
-  const unique = new Map(urls.filter(({value}) => value && !value.includes('@')).map((url) => [url.value, url]))
+  const unique = new Map(
+    urls.filter(({value}) => value && !value.includes('@')).map((url) => [url.value, url]),
+  )
   return [...unique.values()]
 }

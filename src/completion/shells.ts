@@ -7,17 +7,26 @@ import {shellWord} from '../lib/connection/context/context.ts'
 export type Candidate = {value: string; about?: string}
 
 export type ShellName = {
-  /** Registers the completion: it runs `nats __complete SHELL …` and shows the lines that this prints. */
+  /**
+   * Registers the completion: it runs `nats __complete SHELL …` and shows the lines that this
+   * prints.
+   */
   script: string
-  /** The file that the shell loads, in the XDG folders for data or configuration, and instructions for the user. */
+  /**
+   * The file that the shell loads, in the XDG folders for data or configuration, and instructions
+   * for the user.
+   */
   place(folders: {data: string; config: string}): {file: string; next: string}
   /**
    * Reads the arguments that the script passes.
    *
-   * @returns the words after the program's name, up to the cursor; `print` formats a candidate for the last one, or
-   *   returns undefined if the shell cannot insert it. `files` if the shell should complete a file name.
+   * @returns the words after the program's name, up to the cursor; `print` formats a candidate for
+   *   the last one, or returns undefined if the shell cannot insert it. `files` if the shell should
+   *   complete a file name.
    */
-  read(args: string[]): {words: string[]; print: (candidate: Candidate) => string | undefined} | 'files'
+  read(
+    args: string[],
+  ): {words: string[]; print: (candidate: Candidate) => string | undefined} | 'files'
 }
 
 const bashScript = `# Completion of nats for bash. It belongs in ~/.local/share/bash-completion/completions/nats,
@@ -44,13 +53,18 @@ const SPECIAL = /[^\w@%+=:,./\u0080-\uffff-]/g
 export const bash: ShellName = {
   script: bashScript,
   place({data}) {
-    const file = join(process.env.BASH_COMPLETION_USER_DIR || join(data, 'bash-completion'), 'completions', 'nats')
+    const file = join(
+      process.env.BASH_COMPLETION_USER_DIR || join(data, 'bash-completion'),
+      'completions',
+      'nats',
+    )
     const next = `Open a new shell to use it. Without the package bash-completion, add to ~/.bashrc: source ${shellWord(file)}`
     return {file, next}
   },
   read([breaks = '', line = '']) {
     const {words, kept, quote, isTarget} = readBashLine(line, breaks)
     if (isTarget) return 'files'
+
     const print = ({value}: Candidate) => {
       if (!value.startsWith(kept)) return undefined
       const rest = value.slice(kept.length)
@@ -59,6 +73,7 @@ export const bash: ShellName = {
       // In double quotes, bash replaces ! from its history, and this cannot be escaped.
       return rest.includes('!') ? undefined : rest.replace(/[$`"\\]/g, '\\$&')
     }
+
     return {words: words.slice(1), print}
   },
 }
@@ -66,7 +81,10 @@ export const bash: ShellName = {
 type BashLine = {
   /** The words without quotes and redirections, starting with the program's name. */
   words: string[]
-  /** The beginning of the last word that bash keeps: it only replaces the part after the last break or open quote. */
+  /**
+   * The beginning of the last word that bash keeps: it only replaces the part after the last break
+   * or open quote.
+   */
   kept: string
   /** The quote that is open at the cursor, or ''. */
   quote: string
@@ -75,15 +93,21 @@ type BashLine = {
 }
 
 /**
- * Parses a simple command up to the cursor. COMP_WORDS cannot be used, because bash splits words at `:` and `=`.
+ * Parses a simple command up to the cursor. COMP_WORDS cannot be used, because bash splits words at
+ * `:` and `=`.
  *
  * @param breaks characters at which readline splits words: COMP_WORDBREAKS
  */
 export function readBashLine(line: string, breaks: string): BashLine {
   const words: string[] = []
-  let [word, begun, isTarget, quote] = ['', false, false, '']
+  let word = ''
+  let begun = false
+  let isTarget = false
+  let quote = ''
+
   /** Length of the part that is kept, with and without an open quote. */
-  let [opened, broken] = [0, 0]
+  let opened = 0
+  let broken = 0
   const end = () => {
     if (begun && !isTarget) words.push(word)
     if (begun) isTarget = false
@@ -117,7 +141,13 @@ export function readBashLine(line: string, breaks: string): BashLine {
       }
     }
   }
-  return {words: isTarget ? words : [...words, word], kept: word.slice(0, quote ? opened : broken), quote, isTarget}
+
+  return {
+    words: isTarget ? words : [...words, word],
+    kept: word.slice(0, quote ? opened : broken),
+    quote,
+    isTarget,
+  }
 }
 
 const zshScript = `#compdef nats nats.js
@@ -176,7 +206,10 @@ complete -c nats.js -f -k -a '(__nats_complete)'
 
 const fish: ShellName = {
   script: fishScript,
-  place: ({config}) => ({file: join(config, 'fish', 'completions', 'nats.fish'), next: 'Active in all fish sessions.'}),
+  place: ({config}) => ({
+    file: join(config, 'fish', 'completions', 'nats.fish'),
+    next: 'Active in all fish sessions.',
+  }),
   read: (words) => ({words, print: ({value, about}) => (about ? `${value}\t${about}` : value)}),
 }
 
@@ -223,5 +256,8 @@ export function currentShell(path = process.env.SHELL ?? ''): string {
   const name = basename(path, '.exe').replace('pwsh', 'powershell')
   if (Object.hasOwn(shells, name)) return name
   const why = path ? `$SHELL is ${quote(path)}` : '$SHELL is not set'
-  throw new UsageError(`no shell given, and ${why}`, `name one of ${Object.keys(shells).join(', ')}`)
+  throw new UsageError(
+    `no shell given, and ${why}`,
+    `name one of ${Object.keys(shells).join(', ')}`,
+  )
 }

@@ -10,7 +10,11 @@ const MAX_WIDTH = 100
 /** Narrower last columns of tables are hard to read. */
 const MIN_COLUMN = 30
 
-/** Renders a page of docs/ for a terminal. @param text Markdown */
+/**
+ * Renders a page of docs/ for a terminal.
+ *
+ * @param text Markdown
+ */
 export async function renderGuide(text: string): Promise<Text> {
   const {bold} = await styles()
   const width = Math.min(columns(), MAX_WIDTH)
@@ -55,10 +59,13 @@ function tableLines({header, rows}: Tokens.Table, width: number): string[] {
   const widths = header.slice(0, -1).map((_, i) => largest(cells.map((row) => row[i]!.length)) + 2)
   const left = widths.reduce((sum, each) => sum + each, 0)
   if (width - left < MIN_COLUMN) return cells.slice(1).flatMap((row) => wrap(row.join(': '), width))
+
   return cells.flatMap((row) => {
     const first = widths.map((each, i) => row[i]!.padEnd(each)).join('')
     const [text = '', ...more] = wrap(row.at(-1)!, width - left)
-    return [first + text, ...more.map((line) => ' '.repeat(left) + line)].map((line) => line.trimEnd())
+    return [first + text, ...more.map((line) => ' '.repeat(left) + line)].map((line) =>
+      line.trimEnd(),
+    )
   })
 }
 

@@ -4,7 +4,10 @@ import {examples, words} from '../lib/base/flag-words.ts'
 import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
 import {type Arg, type Command, type Flag, usage} from './help.ts'
 
-/** Output of `nats help --json`, the source of the man pages and docs/commands/. docs/output.md describes it. */
+/**
+ * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/output.md
+ * describes it.
+ */
 export type Program = {
   format: 'nats-help/1'
   version: string
@@ -71,7 +74,10 @@ const MEANINGS: Record<keyof typeof ExitCode, string> = {
 const INTERRUPTED = "interrupted before completion: 128 + the signal's number"
 
 const exitCodes = () => [
-  ...Object.entries(ExitCode).map(([name, code]) => ({code, meaning: MEANINGS[name as keyof typeof ExitCode]})),
+  ...Object.entries(ExitCode).map(([name, code]) => ({
+    code,
+    meaning: MEANINGS[name as keyof typeof ExitCode],
+  })),
   ...[129, 130, 143].map((code) => ({code, meaning: INTERRUPTED})),
 ]
 
@@ -80,12 +86,17 @@ const exitCodes = () => [
  *
  * @param readFile reads a file of the build
  */
-export function describeProgram(id: string, {root}: Index, readFile: (name: string) => string): Program {
+export function describeProgram(
+  id: string,
+  {root}: Index,
+  readFile: (name: string) => string,
+): Program {
   const read = (name: string) => JSON.parse(readFile(`${name}.json`))
   const describe = (name: string) => {
     const path = name.replaceAll(':', '/')
     return describeCommand(read(`help/${path}`), read(`shapes/${path}`))
   }
+
   const path = id ? id.split(':') : []
   const node = path.reduce((above, name) => above.children[name]!, root)
   return {
@@ -99,14 +110,23 @@ export function describeProgram(id: string, {root}: Index, readFile: (name: stri
 }
 
 const idsBelow = ({children}: Node): string[] =>
-  Object.values(children).flatMap((child) => [...(child.id && !child.hidden ? [child.id] : []), ...idsBelow(child)])
+  Object.values(children).flatMap((child) => [
+    ...(child.id && !child.hidden ? [child.id] : []),
+    ...idsBelow(child),
+  ])
 
 /** A topic and its subtopics. */
 function topicsOf(path: string[], node: Node): Program['topics'] {
   if (node.id || idsBelow(node).length === 0) return []
-  const below = Object.entries(node.children).flatMap(([name, child]) => topicsOf([...path, name], child))
+
+  const below = Object.entries(node.children).flatMap(([name, child]) =>
+    topicsOf([...path, name], child),
+  )
   if (path.length === 0) return below
-  return [{name: path.join(' '), aliases: aliasesOf(path, node.aliases), summary: node.summary}, ...below]
+  return [
+    {name: path.join(' '), aliases: aliasesOf(path, node.aliases), summary: node.summary},
+    ...below,
+  ]
 }
 
 /** Commands declare aliases with their topic (`schema:check`), topics without. */
@@ -121,18 +141,21 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
     description: command.description,
     impact: command.impact,
     usage: usage(command),
-    arguments: shown(command.args).map(({name, required, options, multiple, default: value, description = ''}) => ({
-      name,
-      required: required || undefined,
-      values: options,
-      repeatable: multiple || undefined,
-      default: textOf(value),
-      description,
-    })),
+    arguments: shown(command.args).map(
+      ({name, required, options, multiple, default: value, description = ''}) => ({
+        name,
+        required: required || undefined,
+        values: options,
+        repeatable: multiple || undefined,
+        default: textOf(value),
+        description,
+      }),
+    ),
     flags: describeFlags(command.flags, command.impactOfFlags),
     examples: examples(command),
     exit_codes:
-      command.exitCodes && Object.entries(command.exitCodes).map(([code, meaning]) => ({code: Number(code), meaning})),
+      command.exitCodes &&
+      Object.entries(command.exitCodes).map(([code, meaning]) => ({code: Number(code), meaning})),
     output: unlessEmpty(output.map((form) => ({command: jsonExample(command), ...form}))),
   }
 }
@@ -146,21 +169,37 @@ function jsonExample(command: Command): string {
 
 /** Members without information are omitted. */
 const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {}): FlagHelp[] =>
-  shown(flags).map(({name, char, aliases, type, allowNo, helpValue, options, multiple, summary = '', ...flag}) => ({
-    name,
-    char,
-    aliases: unlessEmpty(aliases),
-    type,
-    negatable: allowNo || undefined,
-    value: type === 'option' ? (helpValue ?? (options ? undefined : 'VALUE')) : undefined,
-    values: options,
-    repeatable: multiple || undefined,
-    // oclif knows neither defaults of boolean flags nor environment variables, so they are part of the summary.
-    default: textOf(flag.default) ?? (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
-    env: summary.match(/ \[env: (\w+)/)?.[1],
-    impact: impacts[name],
-    description: summary,
-  }))
+  shown(flags).map(
+    ({
+      name,
+      char,
+      aliases,
+      type,
+      allowNo,
+      helpValue,
+      options,
+      multiple,
+      summary = '',
+      ...flag
+    }) => ({
+      name,
+      char,
+      aliases: unlessEmpty(aliases),
+      type,
+      negatable: allowNo || undefined,
+      value: type === 'option' ? (helpValue ?? (options ? undefined : 'VALUE')) : undefined,
+      values: options,
+      repeatable: multiple || undefined,
+      // oclif knows neither defaults of boolean flags nor environment variables, so they are part
+      // of the summary.
+      default:
+        textOf(flag.default) ??
+        (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
+      env: summary.match(/ \[env: (\w+)/)?.[1],
+      impact: impacts[name],
+      description: summary,
+    }),
+  )
 
 const shown = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
   Object.values(declared).filter(({hidden}) => !hidden)

@@ -53,15 +53,35 @@ type Section = {title: string; lines: string[]}
 /** The commands and topics in `nats --help`, common ones first. */
 const GROUPS = {
   Messages: ['publish', 'subscribe', 'request', 'reply', 'service'],
-  JetStream: ['stream', 'consumer', 'kv', 'object', 'counter', 'dead-letters', 'export', 'diff', 'apply'],
+  JetStream: [
+    'stream',
+    'consumer',
+    'kv',
+    'object',
+    'counter',
+    'dead-letters',
+    'export',
+    'diff',
+    'apply',
+  ],
   'Connections and accounts': ['context', 'account', 'auth', 'rtt'],
   'Servers and monitoring': ['server', 'top', 'events', 'trace', 'lint', 'audit'],
-  Tools: ['browse', 'shell', 'bench', 'latency', 'errors', 'schema', 'cheat', 'completion', 'plugins'],
+  Tools: [
+    'browse',
+    'shell',
+    'bench',
+    'latency',
+    'errors',
+    'schema',
+    'cheat',
+    'completion',
+    'plugins',
+  ],
 }
 
 /**
- * Renders the help of a command, a topic, the global flags or (for an empty ID) the program. It reads the index and the
- * help files of the build, so that no command is loaded.
+ * Renders the help of a command, a topic, the global flags or (for an empty ID) the program. It
+ * reads the index and the help files of the build, so that no command is loaded.
  */
 export function renderHelp(
   id: string,
@@ -87,7 +107,11 @@ const FIRST_STEPS: Row[] = [
 function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
   const all = rows(root, (node) => isCommand(node) || isTopic(node))
   const grouped: string[] = Object.values(GROUPS).flat()
-  const groups = {...GROUPS, 'More commands': all.map(([name]) => name).filter((name) => !grouped.includes(name))}
+  const groups = {
+    ...GROUPS,
+    'More commands': all.map(([name]) => name).filter((name) => !grouped.includes(name)),
+  }
+
   return page(
     'The NATS command line.',
     listing('Start here', FIRST_STEPS),
@@ -151,13 +175,18 @@ function commandHelp(command: Command): Promise<Text> {
 
 async function page(...parts: (string | Section | undefined | false)[]): Promise<Text> {
   const {bold} = await styles()
-  const render = ({title, lines}: Section) => styled`${bold(title)}\n${lines.map((line) => `  ${line}`).join('\n')}`
-  const texts = parts.flatMap((part) => (part ? [typeof part === 'string' ? part : render(part)] : []))
+  const render = ({title, lines}: Section) =>
+    styled`${bold(title)}\n${lines.map((line) => `  ${line}`).join('\n')}`
+  const texts = parts.flatMap((part) =>
+    part ? [typeof part === 'string' ? part : render(part)] : [],
+  )
   return styled`${join(texts, '\n\n')}\n`
 }
 
-const section = (title: string, lines: string[]): Section | false => lines.length > 0 && {title, lines}
-const aliasLine = (aliases: string[]) => aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
+const section = (title: string, lines: string[]): Section | false =>
+  lines.length > 0 && {title, lines}
+const aliasLine = (aliases: string[]) =>
+  aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
 
 /** The usage line of a command. */
 export function usage({id, args}: Command): string {
@@ -190,12 +219,22 @@ function flagRows(flags: Record<string, Flag>): Row[] {
     const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
     const value = flag.type === 'option' ? ` ${shown}` : ''
     const fallback = flag.default === undefined ? '' : ` (default ${flag.default})`
-    return [`${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`, `${flag.summary ?? ''}${fallback}`]
+    return [
+      `${flag.char ? `-${flag.char}, ` : '    '}${long}${value}`,
+      `${flag.summary ?? ''}${fallback}`,
+    ]
   })
 }
 
-/** Two columns. The left one has at most 34 characters; after a longer name, the text begins on the next line. */
-function listing(title: string, rows: Row[], widest = largest(rows.map(([name]) => name.length))): Section | false {
+/**
+ * Two columns. The left one has at most 34 characters; after a longer name, the text begins on the
+ * next line.
+ */
+function listing(
+  title: string,
+  rows: Row[],
+  widest = largest(rows.map(([name]) => name.length)),
+): Section | false {
   const left = Math.min(34, widest) + 2
   const width = Math.min(columns(), 120) - left - 2
   const lines = rows.flatMap(([name, text]) => {

@@ -1,7 +1,10 @@
 import type {Node, UnknownCommand} from '../argv.ts'
 import {nearest} from '../lib/base/flag-words.ts'
 
-/** Commands, and the words that other programs have for them. The first one that a topic has is suggested. */
+/**
+ * Commands, and the words that other programs have for them. The first one that a topic has is
+ * suggested.
+ */
 const SYNONYMS = {
   select: ['use', 'switch', 'set'],
   put: ['set', 'write', 'upload'],
@@ -47,7 +50,9 @@ function suggestCommands(word: string, topic: Node): string[] {
 const listVisible = ({children}: Node) => Object.entries(children).filter(([, {hidden}]) => !hidden)
 
 function findSynonym(word: string, {children}: Node): string | undefined {
-  return Object.entries(SYNONYMS).find(([name, synonyms]) => children[name] && synonyms.includes(word))?.[0]
+  return Object.entries(SYNONYMS).find(
+    ([name, synonyms]) => children[name] && synonyms.includes(word),
+  )?.[0]
 }
 
 /** The commands and topics with this name, `depth` topics further down. */
@@ -63,8 +68,11 @@ function findSimilar(word: string, topic: Node): string | undefined {
   const visible = listVisible(topic).map(([name]) => name)
   const suggestions = new Map(visible.map((name) => [name, name]))
   for (const [alias, name] of Object.entries(topic.names)) {
-    if (WELL_KNOWN.includes(alias) && visible.includes(name)) suggestions.set(alias, alias)
-    else if (alias.length >= MIN_ALIAS_LENGTH && visible.includes(name)) suggestions.set(alias, name)
+    if (WELL_KNOWN.includes(alias) && visible.includes(name)) {
+      suggestions.set(alias, alias)
+    } else if (alias.length >= MIN_ALIAS_LENGTH && visible.includes(name)) {
+      suggestions.set(alias, name)
+    }
   }
 
   const near = nearest(word, [...suggestions.keys()])

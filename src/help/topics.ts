@@ -4,8 +4,14 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   audit: {aliases: [], summary: 'Collect and analyze server diagnostics'},
   auth: {aliases: [], summary: 'Manage operators, accounts, users and keys'},
   'auth:account': {aliases: ['a', 'acct', 'act'], summary: 'Manage accounts'},
-  'auth:account:exports': {aliases: ['e', 'exp', 'export'], summary: 'Manage exports to other accounts'},
-  'auth:account:imports': {aliases: ['i', 'imp', 'import'], summary: 'Manage imports from other accounts'},
+  'auth:account:exports': {
+    aliases: ['e', 'exp', 'export'],
+    summary: 'Manage exports to other accounts',
+  },
+  'auth:account:imports': {
+    aliases: ['i', 'imp', 'import'],
+    summary: 'Manage imports from other accounts',
+  },
   'auth:account:keys': {aliases: ['sk', 's'], summary: 'Manage roles and signing keys'},
   'auth:account:mappings': {aliases: ['m', 'mapping', 'map'], summary: 'Manage subject mappings'},
   'auth:nkey': {aliases: ['nk'], summary: 'Generate and use NKEYs'},
@@ -29,7 +35,10 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   object: {aliases: ['obj'], summary: 'Manage object stores'},
   plugins: {aliases: [], summary: 'Manage plugins'},
   schema: {aliases: [], summary: 'Show JSON Schemas and validate messages'},
-  server: {aliases: ['srv', 'sys', 'system'], summary: 'Manage and monitor servers, or run a local one'},
+  server: {
+    aliases: ['srv', 'sys', 'system'],
+    summary: 'Manage and monitor servers, or run a local one',
+  },
   'server:account': {aliases: ['acct'], summary: 'Manage accounts on the servers'},
   'server:check': {aliases: [], summary: 'Check servers and JetStream for monitoring'},
   'server:cluster': {aliases: ['r', 'raft'], summary: 'Manage a JetStream cluster'},

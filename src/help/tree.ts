@@ -20,11 +20,20 @@ export function commandTree(commands: Declared[]): Node {
       const path = words.slice(0, depth + 1).join(':')
       above.children[word] ??= topic(path)
       node = above.children[word]
-      if (path === id)
-        Object.assign(node, {id, summary, hidden, aliases: aliases.map((alias) => alias.split(':').at(-1))})
+
+      if (path === id) {
+        Object.assign(node, {
+          id,
+          summary,
+          hidden,
+          aliases: aliases.map((alias) => alias.split(':').at(-1)),
+        })
+      }
+
       for (const alias of node.aliases) above.names[alias] = word
     }
   }
+
   addHiddenAliases(root)
   return root
 }
@@ -34,7 +43,9 @@ function addHiddenAliases({children, names}: Node): void {
     const taken = group.filter((word) => children[word] || names[word])
     const [first] = taken
     if (first === undefined) continue
-    for (const word of group.filter((other) => !taken.includes(other))) names[word] = names[first] ?? first
+    for (const word of group.filter((other) => !taken.includes(other))) {
+      names[word] = names[first] ?? first
+    }
   }
   for (const child of Object.values(children)) addHiddenAliases(child)
 }

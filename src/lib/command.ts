@@ -61,9 +61,17 @@ export type Session = ConnectionPool & {
   runApart(argv: string[]): Promise<number>
 }
 
-export type Topic = {id?: string; summary: string; hidden?: boolean; children: Record<string, Topic>}
+export type Topic = {
+  id?: string
+  summary: string
+  hidden?: boolean
+  children: Record<string, Topic>
+}
 
-/** Base class of all commands: parses flags, connects, prompts, prints results and errors, and closes connections. */
+/**
+ * Base class of all commands: parses flags, connects, prompts, prints results and errors, and
+ * closes connections.
+ */
 export abstract class NatsCommand<Line extends object = never> extends Command {
   static override baseFlags = globalFlags
 
@@ -95,7 +103,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.warn = this.warn.bind(this)
   }
 
-  /** Runs the command `id` (`context:add`) with its arguments. Never throws. @returns the exit code */
+  /**
+   * Runs the command `id` (`context:add`) with its arguments. Never throws.
+   *
+   * @returns the exit code
+   */
   static async execute(id: string, argv: string[], program?: RunningProgram): Promise<number> {
     NatsCommand.id = id
     NatsCommand.program = program
@@ -103,8 +115,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return new Class(argv, config).finish()
   }
 
-  // Runs the command. With --json, stdout contains only the returned value. The comment on each `run` is part of
-  // docs/commands/.
+  // Runs the command. With --json, stdout contains only the returned value. The comment on each
+  // `run` is part of docs/commands/.
   abstract override run(): Promise<unknown>
 
   private async finish(): Promise<number> {
@@ -128,12 +140,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   private async fail(error: unknown): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
+
     try {
       if (error instanceof CliError || error instanceof Exit) this.printResult(error.result)
     } catch (closed) {
       // The error still goes to stderr when stdout is closed.
       if (!(closed instanceof OutputClosed)) throw closed
     }
+
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) await (await import('./jetstream/explain.ts')).explain(error)
     const described = describeError(error)
@@ -152,8 +166,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     A extends Interfaces.OutputArgs<Loose>,
   >(options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
     const known = {...globalFlags, ...options.flags}
-    // oclif would read a missing argument from stdin, which may belong to the command or to a surrounding shell loop.
-    for (const arg of Object.values(options.args ?? {})) (arg as {ignoreStdin?: boolean}).ignoreStdin = true
+    // oclif would read a missing argument from stdin, which may belong to the command or to a
+    // surrounding shell loop.
+    for (const arg of Object.values(options.args ?? {})) {
+      ;(arg as {ignoreStdin?: boolean}).ignoreStdin = true
+    }
+
     try {
       const parsed = await super.parse(acceptWords(options))
       assignWords(options.args, parsed)
@@ -161,15 +179,19 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       dropEmpty(parsed.flags, options.flags ?? {})
       refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
       this.useFlags(parsed.flags as GlobalFlags)
-      useColorScheme(() => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme)
+      useColorScheme(
+        () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
+      )
       return parsed
     } catch (error) {
-      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command line.
+      // Hidden aliases are tried last, so that they cannot change the meaning of a valid command
+      // line.
       const replaced = (await import('./flags/aliases.ts')).replaceAliases(this.argv, known)
       if (replaced.some((word, i) => word !== this.argv[i])) {
         this.argv = replaced
         return this.parse(options)
       }
+
       const {toUsageError} = await import('./flags/parse-error.ts')
       throw toUsageError(error as Error, this.ctor.id, this.argv, known)
     }
@@ -183,7 +205,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       version: this.config.version,
       events: {warn: this.warn, lost: this.lost, trace: flags.trace ? this.warn : undefined},
       pool: NatsCommand.program?.session,
-      change: impact === 'reads' ? undefined : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
+      change:
+        impact === 'reads'
+          ? undefined
+          : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
     })
   }
 
@@ -207,8 +232,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * How to print received messages, by --raw, --json, --format and --decode. The context can have defaults for --decode
-   * and --schema, which do not change the exact bytes of --raw.
+   * How to print received messages, by --raw, --json, --format and --decode. The context can have
+   * defaults for --decode and --schema, which do not change the exact bytes of --raw.
    *
    * @param kind what is printed: `message`, `stored`, …
    * @throws UsageError for invalid flags
@@ -216,7 +241,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected async printing(flags: PrintFlags, kind: PrintedKind): Promise<Printing> {
     const {raw, format, expression} = flags
     const form = raw ? 'raw' : this.jsonOutput ? 'json' : 'text'
-    const decoding = chooseDecoding(flags, raw && !flags.decode ? undefined : this.connections.context)
+    const decoding = chooseDecoding(
+      flags,
+      raw && !flags.decode ? undefined : this.connections.context,
+    )
     const mayHint = !decoding && !flags.decode && form === 'text' && isOutputTerminal()
     if (!format && !expression && !decoding && !mayHint) return {form}
 
@@ -224,7 +252,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return openPrinting({form, kind, format, decoding, mayHint, expression, warn: this.warn})
   }
 
-  /** Decodes bodies for a table or a selection, each to one line; undefined without --decode and --schema. */
+  /**
+   * Decodes bodies for a table or a selection, each to one line; undefined without --decode and
+   * --schema.
+   */
   protected async decoder(flags: DecodeFlags): Promise<Decoder | undefined> {
     const decoding = chooseDecoding(flags, this.connections.context)
     if (!decoding) return undefined
@@ -232,11 +263,16 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return Decoder.open({...decoding, form: this.jsonOutput ? 'json' : 'raw', warn: this.warn})
   }
 
-  /** Converts bodies for --encode; undefined without it. @throws UsageError for an invalid format or schema */
+  /**
+   * Converts bodies for --encode; undefined without it.
+   *
+   * @throws UsageError for an invalid format or schema
+   */
   protected async encoder(flags: EncodeFlags): Promise<Encoder | undefined> {
     const {encode, schema} = flags
-    if (encode === undefined && schema)
+    if (encode === undefined && schema) {
       throw new UsageError('--schema needs a format', 'add --encode protobuf or --encode avro')
+    }
     if (encode === undefined) return undefined
     return (await import('./codecs/encoder.ts')).Encoder.open(encode, this.schemaOptions(flags))
   }
@@ -246,10 +282,16 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return chooseSchemas(flags, this.connections.context)
   }
 
-  /** Whether `servers` are asked about the account of the user, even if the system account is available. */
+  /**
+   * Whether `servers` are asked about the account of the user, even if the system account is
+   * available.
+   */
   protected readonly isAboutOwnAccount: boolean = false
 
-  /** All servers of the system, through a connection to the system account, or the servers in an archive. */
+  /**
+   * All servers of the system, through a connection to the system account, or the servers in an
+   * archive.
+   */
   protected async servers(archive?: string): Promise<Servers> {
     if (archive !== undefined) return (await import('./system/archive.ts')).Archive.open(archive)
     const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
@@ -259,8 +301,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * The JetStream API of another context, through its own connection. The global flags and variables do not apply to
-   * it, except for the timeout and --trace.
+   * The JetStream API of another context, through its own connection. The global flags and
+   * variables do not apply to it, except for the timeout and --trace.
    *
    * @throws NotFoundError (3) if the context does not exist
    */
@@ -269,7 +311,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return createApi(await this.openOther(settings), settings)
   }
 
-  /** A connection to another context. @throws NotFoundError (3) if the context does not exist */
+  /**
+   * A connection to another context.
+   *
+   * @throws NotFoundError (3) if the context does not exist
+   */
   protected async connectTo(name: string): Promise<NatsConnection> {
     return this.openOther(await this.loadSettings(name))
   }
@@ -289,9 +335,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Call this before the first output of a command that changes something. If the reader of stdout exits
-   * (`| grep -q X`), the command then completes its work instead of ending half-way, and the exit code is that of the
-   * work. `confirm` does the same.
+   * Call this before the first output of a command that changes something. If the reader of stdout
+   * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
+   * exit code is that of the work. `confirm` does the same.
    */
   protected finishChanges(): void {
     continueWithoutOutput()
@@ -309,10 +355,13 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Prints what will change. If a question follows and the user does not see stdout, this goes to stderr, like the
-   * question.
+   * Prints what will change. If a question follows and the user does not see stdout, this goes to
+   * stderr, like the question.
    */
-  protected announce(text: Text, {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean}): void {
+  protected announce(
+    text: Text,
+    {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean},
+  ): void {
     if (!isDry) this.finishChanges()
     const isAsking = !force && !isDry && isInputTerminal()
     const isSeen = isOutputTerminal() && !this.jsonOutput
@@ -321,16 +370,22 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /** Asks for confirmation. Without a terminal, --force is required, or `flag` instead. */
-  protected async confirm(question: string, {force}: {force?: boolean}, flag = '--force'): Promise<void> {
+  protected async confirm(
+    question: string,
+    {force}: {force?: boolean},
+    flag = '--force',
+  ): Promise<void> {
     this.finishChanges()
     if (force) return
     const {askYes} = await import('./output/ask.ts')
-    if (!(await askYes(this.withTarget(question), flag))) throw new CliError('aborted, nothing changed')
+    if (!(await askYes(this.withTarget(question), flag))) {
+      throw new CliError('aborted, nothing changed')
+    }
   }
 
   /**
-   * For a command that was asked to delete or edit something: reports what the server removes as a consequence, and
-   * asks. Without a terminal, --force is required.
+   * For a command that was asked to delete or edit something: reports what the server removes as a
+   * consequence, and asks. Without a terminal, --force is required.
    *
    * @throws as Announcement.make
    */
@@ -339,8 +394,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Reports what the server will remove because of a change. If there is something, a terminal asks, and a script gets
-   * a warning.
+   * Reports what the server will remove because of a change. If there is something, a terminal
+   * asks, and a script gets a warning.
    *
    * @throws as Announcement.make
    */
@@ -360,7 +415,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.notice(this.withTarget(text))
   }
 
-  /** Like `reportDeletion`, for a line of the result. Scripts read that without the target, which goes to stderr. */
+  /**
+   * Like `reportDeletion`, for a line of the result. Scripts read that without the target, which
+   * goes to stderr.
+   */
   protected logDeletion(text: string): void {
     if (isOutputTerminal()) {
       this.log(this.withTarget(text))
@@ -370,7 +428,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.reportDeletion(text)
   }
 
-  /** Puts the context, or else the server, in front of a text, if the command has connected: `[prod] Really …?` */
+  /**
+   * Puts the context, or else the server, in front of a text, if the command has connected:
+   * `[prod] Really …?`
+   */
   protected withTarget(text: string): string {
     const {target} = this.connections
     return target === undefined ? text : `[${target}] ${text}`
@@ -384,7 +445,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    * @param isChange whether it would change anything
    * @throws Exit (10) if it would
    */
-  protected preview<T extends object>(effect: string, result: T, isChange = true): T & {dry_run: true} {
+  protected preview<T extends object>(
+    effect: string,
+    result: T,
+    isChange = true,
+  ): T & {dry_run: true} {
     this.log(`Would ${effect}`)
     const planned = {...result, dry_run: true as const}
     if (isChange) throw new Exit(ExitCode.Different, planned)
@@ -395,7 +460,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return this.globals.json === true
   }
 
-  /** Aborted by SIGINT or SIGTERM. A command that uses this signal ends with exit code 0 once it has drained. */
+  /**
+   * Aborted by SIGINT or SIGTERM. A command that uses this signal ends with exit code 0 once it has
+   * drained.
+   */
   protected get interrupt(): AbortSignal {
     return this.interruption.signal
   }
@@ -411,8 +479,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   }
 
   /**
-   * Prints a result on stdout, unless --json is given: text as a line, bytes unchanged. Pass a function if the text is
-   * expensive to create.
+   * Prints a result on stdout, unless --json is given: text as a line, bytes unchanged. Pass a
+   * function if the text is expensive to create.
    */
   override log(result: Text | Uint8Array | (() => Text) = ''): void {
     if (this.jsonOutput) return
@@ -425,7 +493,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (this.jsonOutput) write(`${toJson(record)}\n`)
   }
 
-  /** Prints a status line with the time on stderr, unless --json is given. It is bound: pass it as `this.notice`. */
+  /**
+   * Prints a status line with the time on stderr, unless --json is given. It is bound: pass it as
+   * `this.notice`.
+   */
   protected notice(text: string): void {
     if (!this.jsonOutput) this.warn(text)
   }

@@ -11,9 +11,13 @@ test('changes replicas and placement in two updates', async () => {
   await createStream('MOVED', {num_replicas: 1})
   const {cluster} = await api('STREAM.INFO.MOVED')
   const cwd = temporaryFolder()
-  const write = (fields: string) => writeFileSync(join(cwd, 'a.yaml'), `streams: [{name: MOVED, ${fields}}]`)
+  const write = (fields: string) =>
+    writeFileSync(join(cwd, 'a.yaml'), `streams: [{name: MOVED, ${fields}}]`)
 
-  for (const fields of [`replicas: 3, placement: {cluster: ${cluster.name}}`, 'replicas: 1, placement: null']) {
+  for (const fields of [
+    `replicas: 3, placement: {cluster: ${cluster.name}}`,
+    'replicas: 1, placement: null',
+  ]) {
     write(fields)
     expect(await nats('apply -f a.yaml --yes', {cwd})).toMatchObject({code: 0, stderr: ''})
     expect(await nats('diff -f a.yaml', {cwd})).toMatchObject({code: 0, stdout: 'No changes\n'})

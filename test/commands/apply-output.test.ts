@@ -4,7 +4,9 @@ import {expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {accountsConfig, createAccountPicker, startServer} from '../support/servers/server.ts'
 
-const next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}))
+const next = createAccountPicker(
+  await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}),
+)
 
 /** A shell script that runs a command after the reader of its stdout has exited. */
 const withoutReader = (command: string) =>
@@ -14,8 +16,13 @@ test('apply completes its work when the reader of stdout exits', async () => {
   const {nats} = next()
   const cwd = temporaryFolder()
   const names = Array.from({length: 20}, (_, i) => `S${i}`)
-  writeFileSync(join(cwd, 'a.yaml'), `streams: [${names.map((name) => `{name: ${name}}`).join(', ')}]`)
-  expect(await nats.shell(withoutReader('nats apply -f a.yaml --yes'), {cwd})).toMatchObject({stdout: 'code 0\n'})
+  writeFileSync(
+    join(cwd, 'a.yaml'),
+    `streams: [${names.map((name) => `{name: ${name}}`).join(', ')}]`,
+  )
+  expect(await nats.shell(withoutReader('nats apply -f a.yaml --yes'), {cwd})).toMatchObject({
+    stdout: 'code 0\n',
+  })
   expect(await nats.json('stream ls --names')).toHaveLength(names.length)
 })
 
@@ -30,12 +37,15 @@ test('apply reports its failures when the reader of stdout exits', async () => {
   })
 })
 
-test.skipIf(process.platform !== 'linux')('apply completes its work before it reports a full disk', async () => {
-  const {nats} = next()
-  const line = 'nats apply -f - --yes > /dev/full <<< "streams: [{name: A}]"; echo "code $?"'
-  expect(await nats.shell(line)).toMatchObject({
-    stdout: 'code 1\n',
-    stderr: expect.stringContaining('no space left'),
-  })
-  expect(await nats.json('stream ls --names')).toEqual(['A'])
-})
+test.skipIf(process.platform !== 'linux')(
+  'apply completes its work before it reports a full disk',
+  async () => {
+    const {nats} = next()
+    const line = 'nats apply -f - --yes > /dev/full <<< "streams: [{name: A}]"; echo "code $?"'
+    expect(await nats.shell(line)).toMatchObject({
+      stdout: 'code 1\n',
+      stderr: expect.stringContaining('no space left'),
+    })
+    expect(await nats.json('stream ls --names')).toEqual(['A'])
+  },
+)

@@ -9,7 +9,9 @@ const SECOND = 1e9
 
 let next: ReturnType<typeof createAccountPicker>
 beforeAll(async () => {
-  next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}))
+  next = createAccountPicker(
+    await startServer({config: `jetstream: enabled\n${accountsConfig(20)}`}),
+  )
 })
 
 /** An account, and functions that apply or compare a file with this text. */
@@ -36,10 +38,16 @@ test('apply changes the duplicate window with the maximum age, as kv edit and st
   await nats.each(['kv add B', 'object add O', 'stream add S --subjects s --defaults'])
   const ages = (age: string) =>
     `{buckets: [{name: B, ttl: ${age}}], objects: [{name: O, ttl: ${age}}], streams: [{name: S, max_age: ${age}}]}`
+
   const windows = async () => {
-    const infos = [await nats.json('kv info B'), await nats.json('object info O'), await nats.json('stream info S')]
+    const infos = [
+      await nats.json('kv info B'),
+      await nats.json('object info O'),
+      await nats.json('stream info S'),
+    ]
     return infos.map(({config}) => config.duplicate_window / SECOND)
   }
+
   await settle(here, ages('1m'))
   expect(await windows()).toEqual([60, 60, 60])
   await settle(here, ages('1h'))
@@ -51,7 +59,11 @@ test('apply changes the duplicate window with the maximum age, as kv edit and st
 test.each([
   ['first_seq', 'streams: [{name: S}]', 'streams: [{name: S, first_seq: 1000}]'],
   ['mirror.filter_subject', mirror('filter_subject: S'), mirror('filter_subject: null')],
-  ['mirror.name', 'buckets: [{name: A}, {name: B, mirror: A}]', 'buckets: [{name: B, mirror: null}]'],
+  [
+    'mirror.name',
+    'buckets: [{name: A}, {name: B, mirror: A}]',
+    'buckets: [{name: B, mirror: null}]',
+  ],
 ])('apply does not change %s in place', async (field, before, after) => {
   const {apply, diff} = await repository()
   await apply(before)
@@ -72,8 +84,14 @@ test('sources have bucket names in buckets, and stream names in streams', async 
   const {nats, api} = here
   await nats.each(['stream add ORDERS --subjects orders.> --defaults', 'kv add A'])
   const transforms = [{src: 'orders.>', dest: '$KV.B.>'}]
-  const config = {name: 'KV_B', subjects: ['$KV.B.>'], sources: [{name: 'ORDERS', subject_transforms: transforms}]}
+
+  const config = {
+    name: 'KV_B',
+    subjects: ['$KV.B.>'],
+    sources: [{name: 'ORDERS', subject_transforms: transforms}],
+  }
   await api('STREAM.CREATE.KV_B', config)
+
   const info = await nats('kv ls --json')
   expect((await here.diff(info.stdout)).stdout).toBe('No changes\n')
   await settle(here, 'buckets: [{name: C, sources: [A]}]')
@@ -86,13 +104,20 @@ function mirror(field: string): string {
 }
 
 test('a new stream gets the size limit of `stream add` if the account requires one', async () => {
-  const account = 'A {jetstream {max_bytes_required: true, max_file: 2GB}, users: [{user: a, password: a}]}'
-  const {nats} = await startServer({config: `jetstream: enabled\nno_auth_user: a\naccounts {${account}}`})
-  const stdin = 'streams: [{name: A}, {name: B, max_bytes: null}, {name: C, max_bytes: 1MiB}]\nbuckets: [{name: D}]'
+  const account =
+    'A {jetstream {max_bytes_required: true, max_file: 2GB}, users: [{user: a, password: a}]}'
+  const {nats} = await startServer({
+    config: `jetstream: enabled\nno_auth_user: a\naccounts {${account}}`,
+  })
+  const stdin =
+    'streams: [{name: A}, {name: B, max_bytes: null}, {name: C, max_bytes: 1MiB}]\nbuckets: [{name: D}]'
 
   const {stdout, code} = await nats('apply -f - --yes', {stdin})
   expect(code).toBe(0)
-  expect(stdout.match(/max_bytes \w+/g)?.sort()).toEqual(['max_bytes 1MiB', ...Array(3).fill('max_bytes 256MiB')])
+  expect(stdout.match(/max_bytes \w+/g)?.sort()).toEqual([
+    'max_bytes 1MiB',
+    ...Array(3).fill('max_bytes 256MiB'),
+  ])
   expect((await nats('diff -f -', {stdin})).stdout).toBe('No changes\n')
   expect((await nats('diff -f -', {stdin: 'streams: [{name: C}]'})).stdout).toBe('No changes\n')
 })

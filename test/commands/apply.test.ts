@@ -10,11 +10,19 @@ import {ROOT} from '../support/program/build.ts'
 import {startHoldingProxy} from '../support/proxies/hold.ts'
 import type {Client} from '../support/servers/client.ts'
 import {connectTo} from '../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer, type TestServer} from '../support/servers/server.ts'
+import {
+  accountsConfig,
+  createAccountPicker,
+  startServer,
+  type TestServer,
+} from '../support/servers/server.ts'
 
 const SECOND = 1e9
 
-/** Streams with all fields, by the version that introduced them, in the order in which they can be created. */
+/**
+ * Streams with all fields, by the version that introduced them, in the order in which they can be
+ * created.
+ */
 const STREAMS: [since: string, config: object][] = [
   ['2.9', {name: 'PLAIN', subjects: ['plain']}],
   [
@@ -62,7 +70,13 @@ const STREAMS: [since: string, config: object][] = [
       ],
     },
   ],
-  ['2.9', {name: 'FOREIGN', mirror: {name: 'OTHER', external: {api: '$JS.hub.API', deliver: 'hub.deliver'}}}],
+  [
+    '2.9',
+    {
+      name: 'FOREIGN',
+      mirror: {name: 'OTHER', external: {api: '$JS.hub.API', deliver: 'hub.deliver'}},
+    },
+  ],
   [
     '2.10',
     {
@@ -76,7 +90,13 @@ const STREAMS: [since: string, config: object][] = [
       consumer_limits: {inactive_threshold: 60 * SECOND, max_ack_pending: 50},
     },
   ],
-  ['2.10', {name: 'MAPPED', sources: [{name: 'TEN', subject_transforms: [{src: 'eleven.>', dest: 'mapped.>'}]}]}],
+  [
+    '2.10',
+    {
+      name: 'MAPPED',
+      sources: [{name: 'TEN', subject_transforms: [{src: 'eleven.>', dest: 'mapped.>'}]}],
+    },
+  ],
   ['2.10', {name: 'SEALED', subjects: ['sealed'], sealed: true}],
   [
     '2.11',
@@ -88,7 +108,16 @@ const STREAMS: [since: string, config: object][] = [
       allow_rollup_hdrs: true,
     },
   ],
-  ['2.12', {name: 'BATCH', subjects: ['batch'], allow_atomic: true, allow_msg_schedules: true, allow_msg_ttl: true}],
+  [
+    '2.12',
+    {
+      name: 'BATCH',
+      subjects: ['batch'],
+      allow_atomic: true,
+      allow_msg_schedules: true,
+      allow_msg_ttl: true,
+    },
+  ],
   ['2.12', {name: 'COUNTER', subjects: ['counter'], allow_msg_counter: true}],
   ['2.12', {name: 'ASYNC', subjects: ['async'], persist_mode: 'async'}],
   ['2.14', {name: 'FAST', subjects: ['fast'], allow_batched: true}],
@@ -121,7 +150,15 @@ const CONSUMERS: [since: string, config: object][] = [
       mem_storage: true,
     },
   ],
-  ['2.9', {durable_name: 'BACKOFF', ack_policy: 'explicit', backoff: [SECOND, 5 * SECOND], max_deliver: 3}],
+  [
+    '2.9',
+    {
+      durable_name: 'BACKOFF',
+      ack_policy: 'explicit',
+      backoff: [SECOND, 5 * SECOND],
+      max_deliver: 3,
+    },
+  ],
   [
     '2.9',
     {
@@ -151,7 +188,15 @@ const CONSUMERS: [since: string, config: object][] = [
       idle_heartbeat: 5 * SECOND,
     },
   ],
-  ['2.10', {durable_name: 'FILTERS', ack_policy: 'explicit', filter_subjects: ['plain', 'other'], metadata: {a: 'b'}}],
+  [
+    '2.10',
+    {
+      durable_name: 'FILTERS',
+      ack_policy: 'explicit',
+      filter_subjects: ['plain', 'other'],
+      metadata: {a: 'b'},
+    },
+  ],
   ['2.11', {durable_name: 'PAUSED', ack_policy: 'explicit', pause_until: '2100-01-02T03:04:05Z'}],
   [
     '2.11',
@@ -173,7 +218,9 @@ test.each<[Fields, [string, object][]]>([
   [CONSUMER_FIELDS, CONSUMERS],
 ])('the configurations in this file have all fields', (fields, configs) => {
   const used = configs.flatMap(([, config]) => Object.keys(config))
-  expect(Object.keys(fields).filter((name) => !used.includes(name) && !NOT_COVERED.includes(name))).toEqual([])
+  expect(
+    Object.keys(fields).filter((name) => !used.includes(name) && !NOT_COVERED.includes(name)),
+  ).toEqual([])
 })
 
 const SERIES = {'2.9': 9, '2.10': 10, newest: 15} as const
@@ -188,14 +235,28 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
     client = await connectTo(server.url)
     for (const [, config] of STREAMS.filter(isKnown)) {
       const {name, sealed, ...rest} = config as {name: string; sealed?: boolean}
-      await client.api(`STREAM.CREATE.${name}`, {name, retention: 'limits', storage: 'file', discard: 'old', ...rest})
+      await client.api(`STREAM.CREATE.${name}`, {
+        name,
+        retention: 'limits',
+        storage: 'file',
+        discard: 'old',
+        ...rest,
+      })
       if (sealed) await client.api(`STREAM.UPDATE.${name}`, {name, ...rest, sealed})
     }
+
     for (const [, config] of CONSUMERS.filter(isKnown)) {
-      const {durable_name: name, filter_subject: filter} = config as {durable_name: string; filter_subject?: string}
+      const {durable_name: name, filter_subject: filter} = config as {
+        durable_name: string
+        filter_subject?: string
+      }
       const subject = `CONSUMER.CREATE.PLAIN.${name}${filter ? `.${filter}` : ''}`
-      await client.api(subject, {stream_name: 'PLAIN', config: {name, deliver_policy: 'all', ...config}})
+      await client.api(subject, {
+        stream_name: 'PLAIN',
+        config: {name, deliver_policy: 'all', ...config},
+      })
     }
+
     await server.nats.each([
       'kv add SETTINGS --history 5 --ttl 1h --max-value-size 10k --max-bucket-size 1GB --storage memory',
       'kv add NEAR --mirror SETTINGS',
@@ -219,7 +280,11 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   test('diff finds no changes after an export, and apply creates identical configurations', async () => {
     const cwd = temporaryFolder()
     expect((await server.nats('export --output all.yaml', {cwd})).code).toBe(0)
-    expect(await server.nats('diff -f all.yaml', {cwd})).toMatchObject({stdout: 'No changes\n', stderr: '', code: 0})
+    expect(await server.nats('diff -f all.yaml', {cwd})).toMatchObject({
+      stdout: 'No changes\n',
+      stderr: '',
+      code: 0,
+    })
 
     const before = await configurations()
     for (const {name} of before.streams) await client.api(`STREAM.DELETE.${name}`)
@@ -232,7 +297,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
 describe('apply', () => {
   let next: ReturnType<typeof createAccountPicker>
   beforeAll(async () => {
-    next = createAccountPicker(await startServer({config: `jetstream: enabled\n${accountsConfig(30)}`}))
+    next = createAccountPicker(
+      await startServer({config: `jetstream: enabled\n${accountsConfig(30)}`}),
+    )
   })
 
   /** An account, and a function that writes a file for it. */
@@ -243,6 +310,7 @@ describe('apply', () => {
       mkdirSync(join(cwd, name, '..'), {recursive: true})
       writeFileSync(join(cwd, name), text)
     }
+
     for (const [name, text] of Object.entries(files)) write(name, text)
     return {
       ...(await connectTo(url)),
@@ -250,8 +318,12 @@ describe('apply', () => {
       write,
       run: (line: string, env?: Record<string, string | undefined>) => nats(line, {cwd, env}),
       json: (line: string) => nats.json(line, {cwd}),
-      fails: (line: string, code: number, error: string, env?: Record<string, string | undefined>) =>
-        nats.fails(line, code, error, {cwd, env}),
+      fails: (
+        line: string,
+        code: number,
+        error: string,
+        env?: Record<string, string | undefined>,
+      ) => nats.fails(line, code, error, {cwd, env}),
       terminal: (line: string) => nats.inTerminal(line, {cwd}),
       start: (line: string) => nats.start(line, {cwd}),
     }
@@ -273,6 +345,7 @@ describe('apply', () => {
     await running.waitFor('stdout', /Apply 1 change\?/)
     await run('stream edit ORDERS --max-age 2d --force')
     running.write('y\r')
+
     const {stdout, code} = await running.done
     expect(stdout).toContain('it was changed meanwhile')
     expect(code).toBe(9)
@@ -283,6 +356,7 @@ describe('apply', () => {
     const names = Array.from({length: 1000}, (_, i) => `{name: S${i}, storage: memory}`)
     const {run, json, start, url} = await repository({'a.yaml': `streams: [${names.join(', ')}]`})
     const link = new URL(url)
+
     // Enough bytes to create some of the streams.
     const dam = await startHoldingProxy({port: Number(link.port)}, 50_000)
     link.port = new URL(dam.url).port
@@ -290,38 +364,62 @@ describe('apply', () => {
     await dam.filledBy(running)
     running.kill('SIGINT')
     dam.open()
-    expect(await running.done).toMatchObject({code: 130, stderr: expect.stringContaining('interrupted')})
+    expect(await running.done).toMatchObject({
+      code: 130,
+      stderr: expect.stringContaining('interrupted'),
+    })
+
     const created = await json('stream ls --names')
     expect(created.length).toBeLessThan(1000)
 
-    const [one, other] = await Promise.all([run('apply -f a.yaml --yes'), run('apply -f a.yaml --yes')])
+    const [one, other] = await Promise.all([
+      run('apply -f a.yaml --yes'),
+      run('apply -f a.yaml --yes'),
+    ])
+
     // Streams that one run has created are conflicts for the other.
     for (const {code} of [one, other]) expect([0, 9]).toContain(code)
     const lines = `${one.stderr}${other.stderr}`.split('\n').filter(Boolean)
-    expect(lines.filter((line) => !/created meanwhile|not applied|run the command again/.test(line))).toEqual([])
+    expect(
+      lines.filter((line) => !/created meanwhile|not applied|run the command again/.test(line)),
+    ).toEqual([])
     expect(await json('stream ls --names')).toHaveLength(1000)
   })
 
   test('needs a server with stream metadata for --set', async () => {
     const {nats} = await startServer({jetstream: true, version: '2.9'})
-    await nats.fails('apply -f - --set one --yes', 1, 'is too old for: --set (2.10.0)', {stdin: 'streams: [{name: A}]'})
+    await nats.fails('apply -f - --set one --yes', 1, 'is too old for: --set (2.10.0)', {
+      stdin: 'streams: [{name: A}]',
+    })
   })
 
   test('a file for a context is refused in others', async () => {
-    const {run, write, url, fails} = await repository({'a.yaml': 'context: prod\nstreams: [{name: S}]'})
+    const {run, write, url, fails} = await repository({
+      'a.yaml': 'context: prod\nstreams: [{name: S}]',
+    })
     const other = next().url
     const home = temporaryFolder()
     const env = {HOME: home, NATS_URL: undefined}
     await run(`context add prod --server ${url}`, env)
     await run(`context add test --server ${other} --select`, env)
+
     await fails(
       'apply -f a.yaml --yes',
       2,
       'a.yaml:1:10: this file is for the context "prod", but "test" is in use',
       env,
     )
-    await fails('apply -f a.yaml --yes --context prod', 2, 'is not that of a context', {...env, NATS_URL: other})
-    await fails(`apply -f a.yaml --yes --context prod --server ${other}`, 2, 'is not that of a context', env)
+    await fails('apply -f a.yaml --yes --context prod', 2, 'is not that of a context', {
+      ...env,
+      NATS_URL: other,
+    })
+
+    await fails(
+      `apply -f a.yaml --yes --context prod --server ${other}`,
+      2,
+      'is not that of a context',
+      env,
+    )
     expect((await run('apply -f a.yaml --yes --context prod', env)).code).toBe(0)
     expect((await run('diff -f a.yaml --context prod', env)).stdout).toBe('No changes\n')
     write('a.yaml', 'context: prod\nstreams: [{name: T}]')
@@ -334,6 +432,7 @@ describe('apply', () => {
     const github = blocks.find(({jobs}) => jobs)
     const gitlab = blocks.find(({drift}) => drift)
     const steps: {run?: string; if?: string}[] = github.jobs.nats.steps
+
     const stepOf = (event: string) => steps.find((step) => step.if?.includes(event))!.run!
     const {nats} = next()
     for (const lines of [
@@ -345,7 +444,10 @@ describe('apply', () => {
       writeFileSync(join(cwd, 'nats', 'orders.yaml'), ORDERS)
       const shell = (line: string) => nats.shell(`set -e; ${line}`, {cwd})
       const [show, apply, check] = lines as [string, string, string]
-      expect(await shell(show)).toMatchObject({code: 0, stdout: expect.stringContaining('+ stream ORDERS')})
+      expect(await shell(show)).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('+ stream ORDERS'),
+      })
       expect((await shell(apply)).code).toBe(0)
       expect(await shell(check)).toMatchObject({code: 0, stdout: 'No changes\n'})
       await nats('consumer edit ORDERS BILLING --wait 5s --force')

@@ -40,7 +40,8 @@ const context = async (line: string) => {
   const {stderr, code} = await one.server.nats(`context ${line}`, {home, env: {NATS_URL: ''}})
   expect({line, stderr, code}).toEqual({line, stderr, code: 0})
 }
-const browse = (env = {}) => new Viewer(one.server.nats.inTerminal('browse', {home, env: {NATS_URL: '', ...env}}))
+const browse = (env = {}) =>
+  new Viewer(one.server.nats.inTerminal('browse', {home, env: {NATS_URL: '', ...env}}))
 const messages = async ({client}: Target) => (await client.api('STREAM.INFO.ORDERS')).state.messages
 
 /** Purges the selected stream. */
@@ -73,6 +74,7 @@ describe('browse', () => {
     await viewer.sees(/❯ one.*\n.*one-sys.*\n.*two/)
     viewer.press('/', 'two', 'return', 'return')
     await viewer.sees(/ two\n[\s\S]*❯ ORDERS/)
+
     const before = await messages(one)
     await purge(viewer)
     expect([await messages(one), await messages(two)]).toEqual([before, 0])
@@ -86,6 +88,7 @@ describe('browse', () => {
     await viewer.sees(/cannot connect|ECONNREFUSED|refused/)
     viewer.press('1')
     await viewer.sees(/ one\n[\s\S]*❯ ORDERS/)
+
     const before = await messages(two)
     await purge(viewer)
     expect([await messages(one), await messages(two)]).toEqual([0, before])

@@ -15,6 +15,7 @@ beforeAll(async () => {
   client = await connectTo(system.appUrl)
   await client.createStream('WORK', {retention: 'workqueue', num_replicas: 3})
   await client.storeNumbers('work.x', 5)
+
   await system.app.each([
     'consumer add WORK W --filter work.x --pull --ack explicit --defaults',
     'consumer add WORK PAUSED --filter work.none --pull --ack explicit --pause 1h --defaults',
@@ -32,15 +33,27 @@ async function state(): Promise<unknown> {
     const {config, state, cluster} = await client.api(`STREAM.INFO.${name}`)
     streams.push({config, state, leader: cluster.leader})
   }
+
   const {consumers} = await client.api('CONSUMER.LIST.WORK')
   const consumerStates = consumers.map((consumer: {[field: string]: unknown}) => {
     const {name, config, delivered, num_pending, num_ack_pending, paused, cluster} = consumer
-    return {name, config, delivered, num_pending, num_ack_pending, paused, leader: (cluster as {leader: string}).leader}
+    return {
+      name,
+      config,
+      delivered,
+      num_pending,
+      num_ack_pending,
+      paused,
+      leader: (cluster as {leader: string}).leader,
+    }
   })
   return {streams, consumers: consumerStates}
 }
 
-/** The keys that open a list, a pattern that it then shows, and the keys that have an action only there. */
+/**
+ * The keys that open a list, a pattern that it then shows, and the keys that have an action only
+ * there.
+ */
 const LISTS: [title: string, path: string[], seen: RegExp, keys: string][] = [
   ['streams', ['1'], /❯ WORK/, 'aedxl'],
   ['consumers', ['1', 'return'], /❯ PAUSED/, 'auedl'],
@@ -55,8 +68,8 @@ const LISTS: [title: string, path: string[], seen: RegExp, keys: string][] = [
 ]
 
 /**
- * The permitted results of a key, and the keys that cancel them: a question, an editor that changes nothing, or a
- * command line to complete.
+ * The permitted results of a key, and the keys that cancel them: a question, an editor that changes
+ * nothing, or a command line to complete.
  */
 const OUTCOMES: [seen: RegExp, leave: string[]][] = [
   [/\(y\/N\)/, ['n', 'return']],
@@ -69,6 +82,7 @@ describe('browse', () => {
   test.each(LISTS)('asks before any key acts in %s', async (_, path, seen, keys) => {
     const before = await state()
     const env = {NATS_URL: system.appUrl, EDITOR: 'true', VISUAL: 'true', NO_COLOR: '1'}
+
     const viewer = new Viewer(system.nats.inTerminal('browse', {env}))
     const {running} = viewer
     for (const key of keys) {
@@ -76,20 +90,24 @@ describe('browse', () => {
       await viewer.sees(/^\[1 Streams\][\s\S]*❯/)
       viewer.press(...path)
       await viewer.sees(seen)
+
       const {length} = running.stdout()
       /** Waits for new output, because the screen still has that of the last key. */
       const printed = () => stripVTControlCharacters(running.stdout().slice(length))
       const prints = (pattern: RegExp) => expect.poll(printed).toMatch(pattern)
       viewer.press(key)
       await prints(new RegExp(OUTCOMES.map(([pattern]) => pattern.source).join('|')))
+
       const [pattern, leave] = OUTCOMES.find(([pattern]) => pattern.test(printed()))!
       viewer.press(...leave)
       if (!pattern.source.startsWith('>')) {
         await prints(/Press any key/)
         viewer.press(' ')
       }
+
       await viewer.sees(/: keys {2}q: quit/)
     }
+
     // These letters have no action.
     viewer.press(...'bhimnotvyz')
     await viewer.sees(/: keys {2}q: quit/)

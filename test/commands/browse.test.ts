@@ -21,8 +21,12 @@ const onApp = nats.on(() => app)
 beforeAll(async () => {
   server = await startServer({config: CONFIG, jetstream: true, name: 'N1'})
   app = server.url.replace('://', '://app:p@')
+
   const {nc, createStream} = await connectTo(app, {name: 'billing'})
-  for (let i = 10; i < 60; i++) await createStream(`QUIET${i}`, {subjects: [`quiet.${i}`], storage: 'memory'})
+  for (let i = 10; i < 60; i++) {
+    await createStream(`QUIET${i}`, {subjects: [`quiet.${i}`], storage: 'memory'})
+  }
+
   await onApp.each([
     'stream add ORDERS --subjects orders.> --retention work --defaults',
     'consumer add ORDERS NEW --filter orders.new --pull --ack explicit --max-pending 5 --defaults',
@@ -59,7 +63,9 @@ async function openMessage(viewer: Viewer, stream: string): Promise<void> {
 describe('browse', () => {
   test('shows the consumer that blocks a work queue first, with its severity', async () => {
     const viewer = browse({cols: 100})
-    await viewer.sees(/Streams {2}51, by problem[\s\S]*❯ ORDERS .*!! NEW is blocked: max ack pending/)
+    await viewer.sees(
+      /Streams {2}51, by problem[\s\S]*❯ ORDERS .*!! NEW is blocked: max ack pending/,
+    )
     await viewer.sees(/CRITICAL: NEW is blocked: max ack pending \(5\) reached\n/)
     expect(viewer.running.stdout()).toMatch(/\u001b\[31m.*ORDERS/)
     viewer.press('return')
@@ -67,6 +73,7 @@ describe('browse', () => {
     viewer.press('return')
     await viewer.sees(/Max Ack Pending: 5\n/)
     viewer.press('q')
+
     const {stdout, code} = await viewer.running.done
     expect({code, end: stdout.endsWith('\u001b[?1049l')}).toEqual({code: 0, end: true})
   })
@@ -92,7 +99,16 @@ describe('browse', () => {
   })
 
   test('decodes a body with the encoding in its headers', async () => {
-    await onApp(['publish', 'quiet.59', '{"id": 17}', '--encode', 'msgpack,gzip', '--jetstream', '-q'])
+    await onApp([
+      'publish',
+      'quiet.59',
+      '{"id": 17}',
+      '--encode',
+      'msgpack,gzip',
+      '--jetstream',
+      '-q',
+    ])
+
     const viewer = browse()
     await openMessage(viewer, 'QUIET59')
     await viewer.sees(/Content-Encoding: gzip[\s\S]*"id": 17/)
@@ -102,7 +118,17 @@ describe('browse', () => {
 
   test('decodes a body with --decode if its headers do not name an encoding', async () => {
     const other = ['-H', 'Content-Type:application/octet-stream']
-    await onApp(['publish', 'quiet.58', '{"id": 18}', '--encode', 'msgpack', ...other, '--jetstream', '-q'])
+    await onApp([
+      'publish',
+      'quiet.58',
+      '{"id": 18}',
+      '--encode',
+      'msgpack',
+      ...other,
+      '--jetstream',
+      '-q',
+    ])
+
     const viewer = browse({}, {}, app, '--decode msgpack')
     await openMessage(viewer, 'QUIET58')
     await viewer.sees(/octet-stream[\s\S]*"id": 18/)
@@ -111,8 +137,10 @@ describe('browse', () => {
   })
 
   test('searches the decoded text of a body', async () => {
-    for (const body of ['{"id": 1}', '{"customer": "acme"}', '{"id": 3}'])
+    for (const body of ['{"id": 1}', '{"customer": "acme"}', '{"id": 3}']) {
       await onApp(['publish', 'quiet.57', body, '--encode', 'msgpack,gzip', '--jetstream', '-q'])
+    }
+
     const viewer = browse()
     await viewer.sees(/Streams {2}51/)
     viewer.press('/', 'QUIET57', 'return')
@@ -133,7 +161,9 @@ describe('browse', () => {
     const viewer = browse()
     await viewer.sees(/❯ ORDERS/)
     viewer.press('x')
-    await viewer.sees(/\$ nats --no-context stream purge ORDERS\n.*Really purge \d+ messages? from ORDERS/)
+    await viewer.sees(
+      /\$ nats --no-context stream purge ORDERS\n.*Really purge \d+ messages? from ORDERS/,
+    )
     viewer.press('n', 'return')
     await viewer.sees(/nothing changed\nPress any key/)
     viewer.press(' ')
@@ -160,11 +190,14 @@ describe('browse', () => {
     await viewer.sees(/10\nPress any key/)
     viewer.press(' ')
     await viewer.sees(/size +10 /)
+
     // A key that another client created must not be parsed as a flag.
     await onApp('kv put -- CONFIG --force x')
     await viewer.sees(/--force/)
     viewer.press('home', 'd')
-    await viewer.sees(/\$ nats --no-context kv del -- CONFIG --force\n.*Delete key CONFIG > --force\?/)
+    await viewer.sees(
+      /\$ nats --no-context kv del -- CONFIG --force\n.*Delete key CONFIG > --force\?/,
+    )
   })
 
   test('shows buckets, objects, services and connections', async () => {
@@ -201,6 +234,7 @@ describe('browse', () => {
     const {nc} = await connectTo(app)
     nc.subscribe('$JS.API.STREAM.INFO.*', {callback: (_, {subject}) => void asked.add(subject)})
     await nc.flush()
+
     const viewer = browse({rows: 12})
     await viewer.sees(/by problem/)
     viewer.press('s')
@@ -239,9 +273,12 @@ describe('browse', () => {
     ['SIGQUIT', 131],
     ['SIGUSR2', 140],
   ])('restores the terminal after %s', async (signal, wanted) => {
-    const running = server.nats.shellInTerminal('echo PID $$; exec nats browse', {env: {NATS_URL: app}})
+    const running = server.nats.shellInTerminal('echo PID $$; exec nats browse', {
+      env: {NATS_URL: app},
+    })
     await new Viewer(running).sees(/❯ ORDERS/)
     process.kill(Number(/PID (\d+)/.exec(running.stdout())![1]), signal)
+
     const {stdout, code} = await running.done
     expect({code, end: stdout.slice(stdout.lastIndexOf('\u001b[?1049')).trimEnd()}).toEqual({
       code: wanted,

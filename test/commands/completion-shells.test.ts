@@ -7,14 +7,18 @@ import {connectTo, until} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 import {findProgram} from '../support/tools/packages.ts'
 
-// Types command lines with Tab into real shells, and checks the arguments that the program receives.
+// Types command lines with Tab into real shells, and checks the arguments that the program
+// receives.
 
 const BIN = join(import.meta.dirname, '..', '..', 'bin', 'nats.js')
 
 /** Starts each shell without the user's configuration, and enables completion. */
 const SHELLS: Record<string, {start: string; begin: string}> = {
   bash: {start: 'bash --norc --noprofile -i', begin: 'eval "$(nats completion bash)"'},
-  zsh: {start: 'zsh -f -i', begin: 'autoload -Uz compinit && compinit -D -u && eval "$(nats completion zsh)"'},
+  zsh: {
+    start: 'zsh -f -i',
+    begin: 'autoload -Uz compinit && compinit -D -u && eval "$(nats completion zsh)"',
+  },
   fish: {start: 'fish --no-config --private -i', begin: 'nats completion fish | source'},
 }
 
@@ -36,7 +40,10 @@ const LINES: [typed: string, called: string[]][] = [
 const {url} = await startServer({jetstream: true})
 const home = temporaryFolder()
 const programs = join(home, 'bin')
-/** The `nats` program in these shells. It completes words, and prints the arguments of all other calls. */
+/**
+ * The `nats` program in these shells. It completes words, and prints the arguments of all other
+ * calls.
+ */
 const called = `#!/bin/sh
 case "$1" in __complete | completion) exec '${process.execPath}' '${BIN}' "$@" ;; esac
 printf '<%s>' called "$@"; echo
@@ -53,11 +60,14 @@ beforeAll(async () => {
   writeFileSync(join(options.cwd, 'report 1.txt'), '')
   const contexts = join(home, '.config', 'nats', 'context')
   mkdirSync(contexts, {recursive: true})
+
   // NATS_URL takes precedence over the context.
   writeFileSync(join(contexts, 'prod.json'), JSON.stringify({url: 'nats://prod.example:4222'}))
   const client = await connectTo(url)
-  for (const [i, name] of ['ORDERS', 'EU$HOME', "it's", 'a"b;c!d', 'größe'].entries())
+  for (const [i, name] of ['ORDERS', 'EU$HOME', "it's", 'a"b;c!d', 'größe'].entries()) {
     await client.createStream(name, {subjects: [`s${i}`]})
+  }
+
   // Fill the cache, because lookups may time out on a busy machine.
   for (const flags of [[], ['--context=prod']]) {
     const ask = () => nats(['__complete', 'fish', ...flags, 'stream', 'info', ''], options)
@@ -68,26 +78,31 @@ beforeAll(async () => {
 describe.each(Object.keys(SHELLS))('%s', async (name) => {
   const program = await findProgram([name])
 
-  test.skipIf(!program)(program ? 'completes' : `completes (no ${name} here, and no root with apt)`, async () => {
-    const {start, begin} = SHELLS[name]!
-    const shell = startProgram('script', ['-qefc', `stty cols 200; exec ${start}`, '/dev/null'], {
-      ...options,
-      stdin: '',
-    })
-    await shell.waitForOutput()
-    shell.write(`${begin}; nats ready\r`)
-    await shell.waitFor('stdout', /<called><ready>/)
+  test.skipIf(!program)(
+    program ? 'completes' : `completes (no ${name} here, and no root with apt)`,
+    async () => {
+      const {start, begin} = SHELLS[name]!
+      const shell = startProgram('script', ['-qefc', `stty cols 200; exec ${start}`, '/dev/null'], {
+        ...options,
+        stdin: '',
+      })
+      await shell.waitForOutput()
+      shell.write(`${begin}; nats ready\r`)
+      await shell.waitFor('stdout', /<called><ready>/)
 
-    for (const [i, [typed, words]] of LINES.entries()) {
-      shell.write(`${typed.replaceAll('→', '\t')}\r`)
-      const calls = () => shell.stdout().match(/<called>.*>/g) ?? []
-      await shell.waitFor('stdout', () => calls().length > i + 1)
-      expect(calls().at(-1), typed).toBe(['called', ...words].map((word) => `<${word}>`).join(''))
-    }
-    if (name !== 'bash') {
-      shell.write('nats con\t')
-      await shell.waitFor('stdout', /Manage consumers/)
-    }
-    shell.kill()
-  })
+      for (const [i, [typed, words]] of LINES.entries()) {
+        shell.write(`${typed.replaceAll('→', '\t')}\r`)
+        const calls = () => shell.stdout().match(/<called>.*>/g) ?? []
+        await shell.waitFor('stdout', () => calls().length > i + 1)
+        expect(calls().at(-1), typed).toBe(['called', ...words].map((word) => `<${word}>`).join(''))
+      }
+
+      if (name !== 'bash') {
+        shell.write('nats con\t')
+        await shell.waitFor('stdout', /Manage consumers/)
+      }
+
+      shell.kill()
+    },
+  )
 })

@@ -23,7 +23,11 @@ beforeAll(async () => {
   await client.createStream('ORDERS')
   await client.storeNumbers('orders.eu.new', 1)
   await client.storeNumbers('orders.us', 1)
-  await client.api('CONSUMER.CREATE.ORDERS.C', {stream_name: 'ORDERS', config: {name: 'C', durable_name: 'C'}})
+  await client.api('CONSUMER.CREATE.ORDERS.C', {
+    stream_name: 'ORDERS',
+    config: {name: 'C', durable_name: 'C'},
+  })
+
   const {code, stderr} = await run.shell(
     `nats kv add CFG && nats kv put CFG app.theme dark && nats kv put CFG app.old x && nats kv del CFG app.old -f &&
      nats object add FILES && echo hi | nats object put FILES --name 'my "report".txt'`,
@@ -73,30 +77,41 @@ test('completed contexts and their servers contain no passwords', async () => {
   const own = temporaryFolder()
   const folder = join(own, '.config', 'nats', 'context')
   mkdirSync(folder, {recursive: true})
-  const prod = {description: 'the real one', url: 'tls://prod.example:4222,tls://me:secret@prod.example'}
+  const prod = {
+    description: 'the real one',
+    url: 'tls://prod.example:4222,tls://me:secret@prod.example',
+  }
   writeFileSync(join(folder, 'prod.json'), JSON.stringify(prod))
   writeFileSync(join(folder, 'test.json'), JSON.stringify({url: 'nats://a:secret@test.example'}))
   expect(await complete(['--context', ''], {home: own})).toEqual([
     'prod\tthe real one',
     'test\tnats://a:***@test.example',
   ])
-  expect(await complete(['--server='], {home: own})).toEqual(['--server=tls://prod.example:4222\tcontext prod'])
+  expect(await complete(['--server='], {home: own})).toEqual([
+    '--server=tls://prod.example:4222\tcontext prod',
+  ])
 })
 
 test('completed names for scripts of the Go client contain no shell code', async () => {
   await client.createStream('$(reboot)', {subjects: ['x']})
   const asked = () => run(['--completion-bash', 'stream', 'info', ''], {home: temporaryFolder()})
   await expect.poll(asked).toMatchObject({stdout: 'ORDERS\n', stderr: '', code: 0})
-  expect(await run(['--completion-bash', 'nats', 'stream', 'in'])).toMatchObject({stdout: 'info\n', code: 0})
+  expect(await run(['--completion-bash', 'nats', 'stream', 'in'])).toMatchObject({
+    stdout: 'info\n',
+    code: 0,
+  })
 })
 
 test('completes names of servers, clusters and accounts in the system account', async () => {
   const {nats: system, app} = await startSystem({clusters: {C1: 2}})
   const completed = async (line: string, as = system) => {
-    const {stdout, stderr, code} = await as(['__complete', 'fish', ...line.split(' ')], {home: temporaryFolder()})
+    const {stdout, stderr, code} = await as(['__complete', 'fish', ...line.split(' ')], {
+      home: temporaryFolder(),
+    })
     expect({stderr, code}).toEqual({stderr: '', code: 0})
     return stdout.split('\n').slice(1, -1).sort()
   }
+
   await expect.poll(() => completed('server info ')).toEqual(['N1', 'N2'])
   await expect.poll(() => completed('server report jetstream --cluster ')).toEqual(['C1'])
   await expect.poll(() => completed('server account info ')).toEqual(['$G', 'APP', 'SYS'])

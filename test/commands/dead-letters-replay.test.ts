@@ -25,7 +25,13 @@ function createFixture(client: Client, replicas: number) {
 
   /** Adds a consumer that gives up after one delivery. */
   async function addConsumer(stream: string, name: string, fields: object = {}) {
-    const config = {durable_name: name, ack_policy: 'explicit', max_deliver: 1, ack_wait: 600e9, ...fields}
+    const config = {
+      durable_name: name,
+      ack_policy: 'explicit',
+      max_deliver: 1,
+      ack_wait: 600e9,
+      ...fields,
+    }
     await client.api(`CONSUMER.DURABLE.CREATE.${stream}.${name}`, {stream_name: stream, config})
   }
 
@@ -68,11 +74,15 @@ function createFixture(client: Client, replicas: number) {
     giveUp,
     countLetters: async () => (await readState('DEAD_LETTERS')).messages,
     /** `subject body` of each message. */
-    read: async (stream: string) => (await readAll(stream)).map(({subject, data = ''}) => `${subject} ${atob(data)}`),
+    read: async (stream: string) =>
+      (await readAll(stream)).map(({subject, data = ''}) => `${subject} ${atob(data)}`),
     readHeaders: async (stream: string) => (await readAll(stream)).map(({hdrs = ''}) => atob(hdrs)),
 
     /** Creates the stream W, whose consumer C has given up on the messages. */
-    async addDead(fields: object, messages: ToStore[] = ['1', '2'].map((body) => ({subject: 'w.a', body}))) {
+    async addDead(
+      fields: object,
+      messages: ToStore[] = ['1', '2'].map((body) => ({subject: 'w.a', body})),
+    ) {
       await addStream('W', fields)
       await addConsumer('W', 'C')
       await client.store(messages)
@@ -140,7 +150,10 @@ describe.each([
     await addStream('SMALL', {max_msg_size: 20})
     await addStream('FULL', {max_msgs: 1, discard: 'new'})
     await addStream('SEALED')
-    await client.api('STREAM.UPDATE.SEALED', {...(await client.api('STREAM.INFO.SEALED')).config, sealed: true})
+    await client.api('STREAM.UPDATE.SEALED', {
+      ...(await client.api('STREAM.INFO.SEALED')).config,
+      sealed: true,
+    })
 
     for (const [subject, code, text] of [
       ['mail.x', 1, 'MAIL has interest retention and no consumer of that subject'],
@@ -156,6 +169,7 @@ describe.each([
     ] as const) {
       await nats.fails([...REPLAY.split(' '), '--to', subject], code, text)
     }
+
     expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
     expect(await countLetters()).toBe(2)
   })
@@ -164,22 +178,29 @@ describe.each([
     ['workqueue', {max_msgs: 2}],
     ['workqueue', {max_msgs: 2, discard: 'new'}],
     ['interest', {max_msgs_per_subject: 2, discard: 'new', discard_new_per_subject: true}],
-  ])('dead messages that fill a %s stream make room for their copies: %j', async (retention, limit) => {
-    const {addDead, read, countLetters} = fixture
-    await addDead({retention, ...limit})
-    expect((await nats(REPLAY)).stderr).toMatch(
-      /must move to stream DEAD_LETTERS_HELD[\s\S]*Deleted 2 originals from W/,
-    )
-    expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
-    expect((await client.api('CONSUMER.INFO.W.C')).num_pending).toBe(2)
-    expect([await read('DEAD_LETTERS_HELD'), await countLetters()]).toEqual([[], 0])
-  })
+  ])(
+    'dead messages that fill a %s stream make room for their copies: %j',
+    async (retention, limit) => {
+      const {addDead, read, countLetters} = fixture
+      await addDead({retention, ...limit})
+      expect((await nats(REPLAY)).stderr).toMatch(
+        /must move to stream DEAD_LETTERS_HELD[\s\S]*Deleted 2 originals from W/,
+      )
+      expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
+      expect((await client.api('CONSUMER.INFO.W.C')).num_pending).toBe(2)
+      expect([await read('DEAD_LETTERS_HELD'), await countLetters()]).toEqual([[], 0])
+    },
+  )
 
   test('a message that has left its full queue is shown and published by later runs', async () => {
     const {addDead, read, readHeaders} = fixture
     const messages = ['1', '2'].map((body) => ({subject: 'w.a', body, headers: {Customer: 'acme'}}))
     await addDead({retention: 'workqueue', max_msgs: 2, discard: 'new'}, messages)
-    await nats.fails(`${REPLAY} --user mute --password p`, 9, 'DEAD_LETTERS_HELD keeps the originals')
+    await nats.fails(
+      `${REPLAY} --user mute --password p`,
+      9,
+      'DEAD_LETTERS_HELD keeps the originals',
+    )
     expect(await read('W')).toEqual([])
     const [, second] = await nats.json('dead-letters ls')
     expect(second).toMatchObject({subject: 'w.a', stored: true})
@@ -194,10 +215,20 @@ describe.each([
     const {addDead, addStream, read} = fixture
     await addDead({})
     await addStream('JOBS', {retention: 'workqueue', max_msgs: 3})
-    await addStream('NEXT', {retention: 'workqueue', max_msgs: 3, subjects: [], sources: [{name: 'W'}]})
+    await addStream('NEXT', {
+      retention: 'workqueue',
+      max_msgs: 3,
+      subjects: [],
+      sources: [{name: 'W'}],
+    })
     await client.storeNumbers('jobs.x', 2)
     await until(async () => (await read('NEXT')).length === 2)
-    await nats.fails(`${REPLAY} --to jobs.x`, 1, 'stream JOBS would delete older, unprocessed messages')
+
+    await nats.fails(
+      `${REPLAY} --to jobs.x`,
+      1,
+      'stream JOBS would delete older, unprocessed messages',
+    )
     await nats.fails(REPLAY, 1, 'stream NEXT would delete older, unprocessed messages')
     expect(await read('JOBS')).toEqual(['jobs.x 0', 'jobs.x 1'])
   })
@@ -215,9 +246,14 @@ describe.each([
       'Would publish 2 messages again (also received by W > SHIP, COPY > AUDIT), ' +
         'and delete 1 older message from W (max_msgs) and 2 older messages from COPY (max_msgs_per_subject)\n',
     )
+
     const {stdout, stderr} = await nats(`${REPLAY} --json`)
     expect(stderr).toContain('WARNING: publishing deletes 1 older message from W')
-    expect(JSON.parse(stdout).other_consumers).toContainEqual({stream: 'W', consumer: 'SHIP', messages: 2})
+    expect(JSON.parse(stdout).other_consumers).toContainEqual({
+      stream: 'W',
+      consumer: 'SHIP',
+      messages: 2,
+    })
     expect(await read('W')).toEqual(['w.a 2', 'w.a 1', 'w.a 2'])
   })
 
@@ -226,7 +262,11 @@ describe.each([
       {max_bytes: 400},
       Array.from({length: 3}, () => ({subject: 'w.a', body: 'x'.repeat(9)})),
     )
-    await nats.fails(REPLAY, 1, 'stream W could delete messages before they are replayed, because of max_bytes')
+    await nats.fails(
+      REPLAY,
+      1,
+      'stream W could delete messages before they are replayed, because of max_bytes',
+    )
   })
 
   test.each(['workqueue', 'interest'])(
@@ -259,9 +299,21 @@ describe.each([
     await addDead({retention: 'workqueue'}, [{subject: 'w.a', body: '1'}])
     await addStream('RETRY')
     const [{time}] = await nats.json('dead-letters ls')
-    await client.store([{subject: 'retry.x', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a:retry.x`}}])
+
+    await client.store([
+      {
+        subject: 'retry.x',
+        body: '1',
+        headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a:retry.x`},
+      },
+    ])
     await client.api('STREAM.PURGE.RETRY')
-    await nats.fails(`${REPLAY} --to retry.x`, 9, 'an earlier run has published a copy, which the stream no longer has')
+
+    await nats.fails(
+      `${REPLAY} --to retry.x`,
+      9,
+      'an earlier run has published a copy, which the stream no longer has',
+    )
     expect([await read('W'), await countLetters()]).toEqual([['w.a 1'], 1])
   })
 
@@ -270,8 +322,13 @@ describe.each([
     await addDead({duplicate_window: 1e8})
     const ids = (await nats.json('dead-letters ls')).map(({id}: {id: number}) => id)
     const {stdout, stderr, code} = await nats(`${REPLAY} --user keeper --password p --json`)
-    expect({stderr, code}).toEqual({stderr: expect.stringContaining(`(IDs ${ids.join(' ')})`), code: 9})
-    expect(JSON.parse(stdout).remaining).toMatchObject(ids.map((id: number) => ({id, published: 'yes'})))
+    expect({stderr, code}).toEqual({
+      stderr: expect.stringContaining(`(IDs ${ids.join(' ')})`),
+      code: 9,
+    })
+    expect(JSON.parse(stdout).remaining).toMatchObject(
+      ids.map((id: number) => ({id, published: 'yes'})),
+    )
 
     // The window has passed when the stream stores a message ID for the second time.
     const probe = {subject: 'w.probe', headers: {'Nats-Msg-Id': 'probe'}}
@@ -279,18 +336,29 @@ describe.each([
       await client.store([probe])
       return (await read('W')).length === 6
     })
-    expect(await nats.json(REPLAY)).toMatchObject({published: 2, already_published: 2, remaining: []})
+
+    expect(await nats.json(REPLAY)).toMatchObject({
+      published: 2,
+      already_published: 2,
+      remaining: [],
+    })
     expect([(await read('W')).length, await countLetters()]).toEqual([6, 0])
   })
 
   test('a copy in a work queue is recognized, and none is published by a user who may not delete', async () => {
     const {addDead, read} = fixture
     await addDead({retention: 'workqueue', duplicate_window: 1e8})
-    await nats.fails(`${REPLAY} --user keeper --password p`, 4, 'nothing was published: not permitted')
+    await nats.fails(
+      `${REPLAY} --user keeper --password p`,
+      4,
+      'nothing was published: not permitted',
+    )
 
     // A run was killed after it had published the first copy.
     const [{time}] = await nats.json('dead-letters ls')
-    await client.store([{subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}}])
+    await client.store([
+      {subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}},
+    ])
     expect(await nats.json(REPLAY)).toMatchObject({already_published: 1, originals_deleted: 2})
     expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
   })
@@ -299,7 +367,9 @@ describe.each([
     const {addDead, read, countLetters} = fixture
     await addDead({retention: 'workqueue'}, [{subject: 'w.a', body: '1'}])
     const [{time}] = await nats.json('dead-letters ls')
-    await client.store([{subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}}])
+    await client.store([
+      {subject: 'w.a', body: '1', headers: {'Nats-Msg-Id': `dead-letter:1:${time}:w.a`}},
+    ])
     await nats('consumer next W C')
     await until(async () => (await read('W')).length === 1)
     expect((await nats(REPLAY)).code).toBe(0)
@@ -325,10 +395,15 @@ describe.each([
 
   test.runIf(hasTransforms)('transforms of streams and sources are applied once', async () => {
     const {addStream, addConsumer, giveUp, read} = fixture
-    await addStream('W', {max_msgs: 1, subject_transform: {src: 'w.*', dest: 'w.{{partition(1,1)}}.{{wildcard(1)}}'}})
+    await addStream('W', {
+      max_msgs: 1,
+      subject_transform: {src: 'w.*', dest: 'w.{{partition(1,1)}}.{{wildcard(1)}}'},
+    })
+
     const sources = [{name: 'W', subject_transforms: [{src: 'w.>', dest: 'w.eu.>'}]}]
     await addStream('ALL', {subjects: [], sources, subject_transform: {src: '>', dest: 'all.>'}})
     await addConsumer('ALL', 'C')
+
     for (const body of ['1', '2']) {
       await client.store([{subject: 'w.a', body}])
       await giveUp('ALL', 'C')
@@ -340,29 +415,41 @@ describe.each([
       await nats(`dead-letters replay ${id} --force`)
       await until(async () => (await read('ALL')).length === (id === first.id ? 4 : 3))
     }
+
     expect(await read('ALL')).toEqual(['1', '2', '2', '1'].map((body) => `all.w.eu.0.a ${body}`))
   })
 
   test.runIf(hasTransforms)('a transform that drops a token needs --to', async () => {
-    await fixture.addDead({subject_transform: {src: 'w.*', dest: 'w.all.x'}, subjects: ['w.*']}, [{subject: 'w.a'}])
+    await fixture.addDead({subject_transform: {src: 'w.*', dest: 'w.all.x'}, subjects: ['w.*']}, [
+      {subject: 'w.a'},
+    ])
     await nats.fails(REPLAY, 1, 'cannot tell on which subject "w.all.x" was published')
     await nats(`${REPLAY} --to w.a`)
     expect(await fixture.read('W')).toEqual(['w.all.x ', 'w.all.x '])
   })
 
-  test.runIf(version === 'newest')('headers that instruct the server are omitted, and schedules stay', async () => {
-    const {addDead, addStream, readHeaders} = fixture
-    const headers = {'Nats-TTL': '1h', 'Nats-Schedule': '@at 2100-01-01T00:00:00Z', 'Nats-Schedule-Target': 'w.b'}
-    await addDead({allow_msg_ttl: true, allow_msg_schedules: true}, [{subject: 'w.a', headers}])
-    await addStream('RETRY')
-    await addStream('COUNT', {allow_msg_counter: true})
-    await nats.fails(REPLAY, 1, 'a message on "w.a" would end the schedule in stream W')
-    await nats.fails(`${REPLAY} --to count.x`, 1, 'stream COUNT stores values')
-    expect((await nats(`${REPLAY} --to retry.x`)).stderr).toContain(
-      'Omitting headers that instruct the server: Nats-TTL',
-    )
-    expect(await readHeaders('RETRY')).toEqual([expect.stringMatching(/^NATS\/1.0\r\nNats-Msg-Id: \S+\r\n\r\n$/)])
-  })
+  test.runIf(version === 'newest')(
+    'headers that instruct the server are omitted, and schedules stay',
+    async () => {
+      const {addDead, addStream, readHeaders} = fixture
+      const headers = {
+        'Nats-TTL': '1h',
+        'Nats-Schedule': '@at 2100-01-01T00:00:00Z',
+        'Nats-Schedule-Target': 'w.b',
+      }
+      await addDead({allow_msg_ttl: true, allow_msg_schedules: true}, [{subject: 'w.a', headers}])
+      await addStream('RETRY')
+      await addStream('COUNT', {allow_msg_counter: true})
+      await nats.fails(REPLAY, 1, 'a message on "w.a" would end the schedule in stream W')
+      await nats.fails(`${REPLAY} --to count.x`, 1, 'stream COUNT stores values')
+      expect((await nats(`${REPLAY} --to retry.x`)).stderr).toContain(
+        'Omitting headers that instruct the server: Nats-TTL',
+      )
+      expect(await readHeaders('RETRY')).toEqual([
+        expect.stringMatching(/^NATS\/1.0\r\nNats-Msg-Id: \S+\r\n\r\n$/),
+      ])
+    },
+  )
 
   test('messages of a stream that was created again at once are neither replayed nor dropped', async () => {
     const {addDead, addStream, read} = fixture
@@ -381,22 +468,37 @@ describe.each([
   test('a user who may list neither streams nor consumers can list and replay the letters of a stream', async () => {
     const user = '--user narrow --password p'
     await fixture.addDead({retention: 'interest'})
-    expect(await nats(`dead-letters ls W ${user}`)).toMatchObject({stdout: expect.stringContaining('w.a'), stderr: ''})
-    expect((await nats(`server check dead-letters --stream W ${user}`)).stdout).toContain('2 dead letters')
+    expect(await nats(`dead-letters ls W ${user}`)).toMatchObject({
+      stdout: expect.stringContaining('w.a'),
+      stderr: '',
+    })
+    expect((await nats(`server check dead-letters --stream W ${user}`)).stdout).toContain(
+      '2 dead letters',
+    )
+
     const {stderr, code} = await nats(`dead-letters replay --stream W --force ${user}`)
-    expect({stderr, code}).toEqual({stderr: expect.stringContaining('Other consumers may receive the copies'), code: 0})
+    expect({stderr, code}).toEqual({
+      stderr: expect.stringContaining('Other consumers may receive the copies'),
+      code: 0,
+    })
     expect(await fixture.read('W')).toEqual(['w.a 1', 'w.a 2'])
   })
 
-  test.runIf(replicas === 1)('nothing is published if the stream has filled up during the question', async () => {
-    await fixture.addDead({max_msgs: 4})
-    const running = nats.inTerminal('dead-letters replay --all')
-    await running.waitFor('stdout', /Publish 2 messages again\?/)
-    await client.storeNumbers('w.b', 2)
-    running.write('y\r')
-    expect(await running.done).toMatchObject({stdout: expect.stringContaining('have changed meanwhile'), code: 8})
-    expect(await fixture.countLetters()).toBe(2)
-  })
+  test.runIf(replicas === 1)(
+    'nothing is published if the stream has filled up during the question',
+    async () => {
+      await fixture.addDead({max_msgs: 4})
+      const running = nats.inTerminal('dead-letters replay --all')
+      await running.waitFor('stdout', /Publish 2 messages again\?/)
+      await client.storeNumbers('w.b', 2)
+      running.write('y\r')
+      expect(await running.done).toMatchObject({
+        stdout: expect.stringContaining('have changed meanwhile'),
+        code: 8,
+      })
+      expect(await fixture.countLetters()).toBe(2)
+    },
+  )
 })
 
 describe.each(VERSIONS)('server %s', (version) => {
@@ -404,9 +506,15 @@ describe.each(VERSIONS)('server %s', (version) => {
     const [port] = await freePorts(1)
     const hub = await startServer({version, jetstream: true, config: `leafnodes { port: ${port} }`})
     const remotes = `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`
-    const leaf = await startServer({version, jetstream: true, config: `${remotes}\njetstream { domain: edge }`})
+    const leaf = await startServer({
+      version,
+      jetstream: true,
+      config: `${remotes}\njetstream { domain: edge }`,
+    })
     expect(await leaf.nats.json('dead-letters setup')).toMatchObject({config: {num_replicas: 1}})
-    const [atHub, atLeaf] = [await connectTo(hub.url), await connectTo(leaf.url)]
+
+    const atHub = await connectTo(hub.url)
+    const atLeaf = await connectTo(leaf.url)
     const {messages} = await atLeaf.listen('connected')
     await until(() => atHub.publish({subject: 'connected'}).then(() => messages.length > 0))
 
@@ -418,7 +526,11 @@ describe.each(VERSIONS)('server %s', (version) => {
     await hub.nats('consumer next W OF_HUB --term')
     await until(async () => (await countLetters()) === 2)
 
-    await leaf.nats.fails('dead-letters drop --all --messages --force', 1, 'on a server without a domain, not in edge')
+    await leaf.nats.fails(
+      'dead-letters drop --all --messages --force',
+      1,
+      'on a server without a domain, not in edge',
+    )
     await leaf.nats.fails(REPLAY, 9, 'Published 1 message again')
     expect(await read('W')).toEqual(['w.a leaf', 'w.a leaf'])
   })
@@ -432,7 +544,13 @@ describe.each(VERSIONS)('server %s', (version) => {
       await servers.find(({name}) => name === cluster.leader)!.stop()
       await until(async () => (await other.nats('stream ls --names --timeout 1s')).code === 0)
 
-      const lines = ['dead-letters ls', REPLAY, 'dead-letters drop --all --force', 'dead-letters setup']
+      const lines = [
+        'dead-letters ls',
+        REPLAY,
+        'dead-letters drop --all --force',
+        'dead-letters setup',
+      ]
+
       const [check, ...results] = await Promise.all(
         ['server check dead-letters', ...lines].map((line) => other.nats(`${line} --timeout 20s`)),
       )

@@ -13,13 +13,14 @@ await client.store([
 
 const HINT = /This body is not text: --decode FORMAT/g
 
-test.each(['stream cat ORDERS', 'stream get ORDERS 2', 'subscribe --stream ORDERS --all --count 3'])(
-  '%s points to --decode once on a terminal, and never in a pipe',
-  async (line) => {
-    expect((await nats.shownInTerminal(line)).stdout.match(HINT)).toHaveLength(1)
-    expect((await nats(line)).stderr).not.toMatch(HINT)
-  },
-)
+test.each([
+  'stream cat ORDERS',
+  'stream get ORDERS 2',
+  'subscribe --stream ORDERS --all --count 3',
+])('%s points to --decode once on a terminal, and never in a pipe', async (line) => {
+  expect((await nats.shownInTerminal(line)).stdout.match(HINT)).toHaveLength(1)
+  expect((await nats(line)).stderr).not.toMatch(HINT)
+})
 
 test.each(['stream get ORDERS 1', 'stream cat ORDERS --decode hex', 'stream cat ORDERS --json'])(
   '%s has no hint',

@@ -21,7 +21,10 @@ async function subscribe({type, encoding, data}: {type?: string; encoding?: stri
   const headers = Object.entries({'Content-Type': type, 'Content-Encoding': encoding})
   const given = headers.filter((header): header is [string, string] => header[1] !== undefined)
   await nats('stream purge LARGE --force')
-  await client.publish({subject: 'large.first', data, headers: given}, {subject: 'large.next', data: 'the next one'})
+  await client.publish(
+    {subject: 'large.first', data, headers: given},
+    {subject: 'large.next', data: 'the next one'},
+  )
 
   const avro = type === 'application/avro' ? `--schema 'large.first=${schema}'` : ''
   const command = `nats subscribe --stream LARGE --all --count 2 --decode auto ${avro}`
@@ -34,9 +37,11 @@ test.each(Object.entries(REFUSED))('%s: is refused', async (_, {error, create}) 
   expect(await subscribe(create())).toMatch(new RegExp(`is printed as it is: .*${error}`))
 })
 
-test.each(['JSON, wide and deep', 'JSON, one text', 'MessagePack, numbers as keys', 'Avro, records'] as const)(
-  '%s: is decoded',
-  async (name) => {
-    expect(await subscribe(DECODED[name]())).not.toContain('is printed as it is')
-  },
-)
+test.each([
+  'JSON, wide and deep',
+  'JSON, one text',
+  'MessagePack, numbers as keys',
+  'Avro, records',
+] as const)('%s: is decoded', async (name) => {
+  expect(await subscribe(DECODED[name]())).not.toContain('is printed as it is')
+})

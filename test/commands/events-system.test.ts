@@ -36,10 +36,12 @@ beforeAll(async () => {
   sys = await connectTo(url)
   app = await connectTo(appUrl, {name: 'shop'})
   await app.createStream('SAFE', {num_replicas: 3})
+
   const {cluster} = await app.api('STREAM.INFO.SAFE')
   last = servers.find(({name}) => name === cluster.leader)!
   others = servers.filter((server) => server !== last)
   const timeout = 300_000
+
   heard = {
     sys: as('sys').start('events --all --short', {timeout}),
     app: as('app').start('events --all --short --subjects latency.svc', {timeout}),
@@ -48,6 +50,7 @@ beforeAll(async () => {
   }
   await heard.sys.waitFor('stderr', /Listening .*\n$/s)
   await heard.app.waitFor('stderr', /Listening for events on latency.svc/)
+
   // Wait until the subscription has reached the other servers.
   for (const {name, url} of others) {
     const {publish} = await connectTo(url.replace('://', '://app:p@'))
@@ -63,6 +66,7 @@ async function deliver(consumer: string, answer?: string, group?: string): Promi
   const request = JSON.stringify({batch: 1, expires: 5e9, group})
   const next = `$JS.API.CONSUMER.MSG.NEXT.ORDERS.${consumer}`
   let message: Msg | undefined
+
   // The server of this connection learns about a new consumer a moment later.
   await until(async () => {
     message = await app.nc.request(next, request, {timeout: 10_000, noMux: true}).catch((error) => {
@@ -79,9 +83,13 @@ test('shows events of streams, consumers and messages', async () => {
   await app.createStream('ORDERS')
   await app.api('STREAM.UPDATE.ORDERS', {name: 'ORDERS', subjects: ['orders.>'], max_msgs: 100})
   await app.storeNumbers('orders.new', 5)
+
   const config = {ack_policy: 'explicit', max_deliver: 1, ack_wait: 2e9, sample_freq: '100%'}
   const create = (name: string, more: object) =>
-    app.api(`CONSUMER.CREATE.ORDERS.${name}`, {stream_name: 'ORDERS', config: {durable_name: name, ...config, ...more}})
+    app.api(`CONSUMER.CREATE.ORDERS.${name}`, {
+      stream_name: 'ORDERS',
+      config: {durable_name: name, ...config, ...more},
+    })
   await create('C', {})
   await deliver('C')
   await heard.app.waitFor('stdout', /\[Max Deliveries\] ORDERS > C: message 1, delivered 1 time\n/)
@@ -90,14 +98,21 @@ test('shows events of streams, consumers and messages', async () => {
   await deliver('C', '+ACK')
   await app.api('CONSUMER.PAUSE.ORDERS.C', {pause_until: '2100-01-01T00:00:00Z'})
   await app.api('CONSUMER.PAUSE.ORDERS.C', {})
-  await create('P', {priority_groups: ['g'], priority_policy: 'pinned_client', priority_timeout: 60e9})
+
+  await create('P', {
+    priority_groups: ['g'],
+    priority_policy: 'pinned_client',
+    priority_timeout: 60e9,
+  })
   await deliver('P', '+ACK', 'g')
   await app.api('CONSUMER.UNPIN.ORDERS.P', {group: 'g'})
+
   const cwd = temporaryFolder()
   await as('app')('stream backup ORDERS backup', {cwd})
   await app.api('CONSUMER.DELETE.ORDERS.P')
   await app.nc.request('$JS.API.STREAM.INFO.NOSUCH')
   await app.createStream('BATCH', {allow_atomic: true})
+
   // The second message is missing.
   for (const number of ['1', '3']) {
     const headers: [string, string][] = [
@@ -106,8 +121,10 @@ test('shows events of streams, consumers and messages', async () => {
     ]
     await app.publish({subject: 'batch.a', data: 'x', headers})
   }
+
   await app.api('STREAM.DELETE.ORDERS')
   await as('app')('stream restore backup', {cwd})
+
   // A server may delete a stream without sending the event.
   await until(async () => {
     await app.createStream('GONE')
@@ -146,25 +163,45 @@ test('shows events of services', async () => {
   await app.nc.flush()
   await until(async () => (await other.nc.request('svc.pay').catch(() => undefined)) !== undefined)
   await heard.app.waitFor('stdout', /\[Service Latency\] \S+, \S+ in the service shop\n/)
+
   const times = {processing_time: 5000, average_processing_time: 1000}
-  const endpoints = [{name: 'charge', subject: 'svc.charge', num_requests: 5, num_errors: 1, ...times}]
-  const stats = {name: 'pay', id: 'I1', version: '1.0.0', started: new Date(), metadata: null, endpoints}
-  await app.publish({subject: 'latency.svc', data: JSON.stringify({type: 'io.nats.micro.v1.stats_response', ...stats})})
-  await heard.app.waitFor('stdout', /\[Service Stats\] pay 1\.0\.0 I1: charge 5 requests, 1 failed\n/)
+  const endpoints = [
+    {name: 'charge', subject: 'svc.charge', num_requests: 5, num_errors: 1, ...times},
+  ]
+
+  const stats = {
+    name: 'pay',
+    id: 'I1',
+    version: '1.0.0',
+    started: new Date(),
+    metadata: null,
+    endpoints,
+  }
+  await app.publish({
+    subject: 'latency.svc',
+    data: JSON.stringify({type: 'io.nats.micro.v1.stats_response', ...stats}),
+  })
+  await heard.app.waitFor(
+    'stdout',
+    /\[Service Stats\] pay 1\.0\.0 I1: charge 5 requests, 1 failed\n/,
+  )
 })
 
 test('shows events of clients, servers and the cluster', async () => {
-  const login = (server: TestServer, password = 'p') => server.url.replace('://', `://app:${password}@`)
+  const login = (server: TestServer, password = 'p') =>
+    server.url.replace('://', `://app:${password}@`)
   await connectTo(login(last, 'wrong'), {reconnect: false}).catch(() => {})
   const client = await connectTo(login(last), {name: 'counted'})
   await client.listen('heard')
   await client.publish(...['heard', 'unheard', 'unheard'].map((subject) => ({subject, data: 'x'})))
   await client.nc.close()
+
   // A server that is not the leader queues requests.
   for (const server of [last, ...others]) {
     const {nc} = await connectTo(login(server))
     for (let i = 0; i < 500; i++) nc.publish('$JS.API.STREAM.LIST', '', {reply: 'nobody'})
   }
+
   await heard.sys.waitFor('stdout', /\[JS API Limit\] N\d dropped \d+ requests?\n/)
   // This request may be dropped as well.
   await until(() =>
@@ -174,10 +211,12 @@ test('shows events of clients, servers and the cluster', async () => {
     ),
   )
   await heard.sys.waitFor('stdout', /\[Cluster Leader\] C1: N\d\n/)
+
   const [leaving, stopped] = others
   process.kill(leaving!.pid, 'SIGUSR2')
   await heard.sys.waitFor('stdout', /\[Lame Duck Mode\]/)
   await stopped!.stop()
+
   // The request reaches JetStream only after it has lost its leader.
   await until(async () => {
     await sys.nc.request('$JS.API.META.RESCUE', '{"quorum_needed": 1}').catch(() => {})
@@ -206,16 +245,22 @@ test('shows events of clients, servers and the cluster', async () => {
         .map((line) => JSON.parse(line)),
     )
   }
+
   expect(events.find(({subject}) => /SHUTDOWN$/.test(subject))).toMatchObject({
     server: {name: stopped!.name, cluster: 'C1'},
   })
-  const gone = events.find(({type, client}) => /client_disconnect$/.test(type) && client.name === 'counted')
+  const gone = events.find(
+    ({type, client}) => /client_disconnect$/.test(type) && client.name === 'counted',
+  )
   expect(readEvent('', JSON.stringify(gone), 0).description).toMatchObject({
     parts: {Stats: {'Client Received': '1 message (1 B)', 'Client Published': '3 messages (3 B)'}},
   })
+
   const typed = events.filter(({type}) => type)
   expect(new Set(typed.map(({type}) => type)).size).toBeGreaterThan(15)
-  for (const event of typed) expect(listFaults(event, event.type), JSON.stringify(event)).toEqual([])
+  for (const event of typed) {
+    expect(listFaults(event, event.type), JSON.stringify(event)).toEqual([])
+  }
 })
 
 test.each(['2.9', '2.10'] as const)('shows events of nats-server %s', async (version) => {

@@ -5,7 +5,10 @@ import {temporaryFolder} from '../support/lifetime.ts'
 import {connectTo, until} from '../support/servers/client.ts'
 import {startCluster, type TestCluster} from '../support/servers/server.ts'
 
-/** A cluster without the only server that had the stream LOST, the bucket GONE and the consumer COPY > AWAY. */
+/**
+ * A cluster without the only server that had the stream LOST, the bucket GONE and the consumer COPY
+ * > AWAY.
+ */
 let cluster: TestCluster
 
 beforeAll(async () => {
@@ -14,6 +17,7 @@ beforeAll(async () => {
   await createStream('SAFE', {num_replicas: 3})
   await createStream('COPY', {num_replicas: 3})
   await createStream('LOST', {num_replicas: 1})
+
   const victim = (await api('STREAM.INFO.LOST')).cluster.leader
   /** Creates a stream or consumer with one replica again and again, until it is on that server. */
   const createThere = (subject: string, payload: object, remove: string) =>
@@ -23,15 +27,18 @@ beforeAll(async () => {
       await api(remove)
       return false
     })
+
   const bucket = {name: 'KV_GONE', subjects: ['$KV.GONE.>'], max_msgs_per_subject: 1}
   await createThere('STREAM.CREATE.KV_GONE', bucket, 'STREAM.DELETE.KV_GONE')
   const consumer = {name: 'AWAY', durable_name: 'AWAY', ack_policy: 'explicit', num_replicas: 1}
   const request = {stream_name: 'COPY', config: consumer}
   await createThere('CONSUMER.CREATE.COPY.AWAY', request, 'CONSUMER.DELETE.COPY.AWAY')
   await cluster.find(({name}) => name === victim)!.kill()
+
   // Wait until the other servers have elected leaders.
-  for (const subject of ['STREAM.INFO.SAFE', 'STREAM.INFO.COPY', 'STREAM.NAMES'])
+  for (const subject of ['STREAM.INFO.SAFE', 'STREAM.INFO.COPY', 'STREAM.NAMES']) {
     await until(() => api(subject).then(Boolean, () => false))
+  }
 }, 60_000)
 
 /** The exit code of each command, and the name that must be in its output. */
@@ -61,7 +68,10 @@ const COMMANDS: {[line: string]: [code: number, name: string]} = {
 // Each command waits some seconds for the missing server, so they run in parallel.
 test('commands name the streams and consumers that cannot be reached', async () => {
   const lines = Object.entries(COMMANDS)
-  const results = await Promise.all(lines.map(([line]) => cluster.nats(line, {cwd: temporaryFolder()})))
+  const results = await Promise.all(
+    lines.map(([line]) => cluster.nats(line, {cwd: temporaryFolder()})),
+  )
+
   for (const [i, [line, [code, name]]] of lines.entries()) {
     const {stdout, stderr, code: actual} = results[i]!
     expect({line, stderr, code: actual}).toEqual({line, stderr, code})
@@ -70,16 +80,28 @@ test('commands name the streams and consumers that cannot be reached', async () 
 })
 
 test('commands succeed if nothing that they list is missing', async () => {
-  const lines = ['stream ls --json', 'kv ls --names', 'object ls', 'stream find --subject safe.x', 'consumer ls SAFE']
+  const lines = [
+    'stream ls --json',
+    'kv ls --names',
+    'object ls',
+    'stream find --subject safe.x',
+    'consumer ls SAFE',
+  ]
+
   const results = await Promise.all(lines.map((line) => cluster.nats(line)))
-  for (const [i, result] of results.entries()) expect(result, lines[i]).toMatchObject({stderr: '', code: 0})
+  for (const [i, result] of results.entries()) {
+    expect(result, lines[i]).toMatchObject({stderr: '', code: 0})
+  }
 })
 
 test('export keeps the file, and names missing streams and consumers', async () => {
   const check = async (names: string, missing: string) => {
     const cwd = temporaryFolder()
     writeFileSync(join(cwd, 'nats.yaml'), 'streams:\n  - name: LOST\n')
-    const {stdout, stderr, code} = await cluster.nats(`export ${names} --output nats.yaml --force`, {cwd})
+    const {stdout, stderr, code} = await cluster.nats(
+      `export ${names} --output nats.yaml --force`,
+      {cwd},
+    )
     expect({stdout, code}).toEqual({stdout: '', code: 9})
     expect(stderr).toContain(`${missing} cannot be reached`)
     expect(readFileSync(join(cwd, 'nats.yaml'), 'utf8')).toBe('streams:\n  - name: LOST\n')

@@ -10,10 +10,14 @@ const {hub, leaf} = await startLeafNode()
 const {nats} = hub
 
 test('latency measures the delivery from one server to another', async () => {
-  const {stdout, stderr, code} = await nats(`latency --server-b ${leaf.url} --rate 200 --duration 500ms`)
+  const {stdout, stderr, code} = await nats(
+    `latency --server-b ${leaf.url} --rate 200 --duration 500ms`,
+  )
   expect(code, stderr).toBe(0)
   expect(stdout).toMatch(/^Latency from hub\S* to leaf\S*\n/)
-  expect(stdout).toMatch(/Message Payload: 8 B\n +Target Msgs\/Sec: 200\n.*Messages: 100\n +Minimum Latency: /s)
+  expect(stdout).toMatch(
+    /Message Payload: 8 B\n +Target Msgs\/Sec: 200\n.*Messages: 100\n +Minimum Latency: /s,
+  )
   expect(stdout).toMatch(/Latency of delivery: 100 samples.*P99/s)
 })
 
@@ -22,14 +26,30 @@ test('latency prints the result of a benchmark, and saves the distribution', asy
   const words = `lat --server-b ${leaf.url} --rate 1000 --duration 200ms --size 100 --histogram ${file} --json`
   const {stdout, code} = await nats(words)
   expect(code).toBe(0)
+
   const {server, receiver, plan, runs}: BenchmarkResult = JSON.parse(stdout)
   expect([server.url, receiver!.url]).toEqual([hub.url, leaf.url])
-  expect(plan).toMatchObject({kind: 'latency', way: 'deliver', size: 100, rate: 1000, messages: 200})
-  expect(runs).toMatchObject([{messages: 200, bytes: 200 * 100, lost: 0, duplicates: 0, latency: {of: 'delivery'}}])
-  expect(readFileSync(`${file}.histogram`, 'utf8')).toMatch(/Value +Percentile +TotalCount .*#\[Max +=/s)
+  expect(plan).toMatchObject({
+    kind: 'latency',
+    way: 'deliver',
+    size: 100,
+    rate: 1000,
+    messages: 200,
+  })
+  expect(runs).toMatchObject([
+    {messages: 200, bytes: 200 * 100, lost: 0, duplicates: 0, latency: {of: 'delivery'}},
+  ])
+  expect(readFileSync(`${file}.histogram`, 'utf8')).toMatch(
+    /Value +Percentile +TotalCount .*#\[Max +=/s,
+  )
 
-  const device = await nats(`latency --server-b ${leaf.url} --rate 100 --duration 100ms --histogram /dev/null`)
-  expect(device).toMatchObject({code: 0, stderr: expect.stringContaining('distribution in file /dev/null\n')})
+  const device = await nats(
+    `latency --server-b ${leaf.url} --rate 100 --duration 100ms --histogram /dev/null`,
+  )
+  expect(device).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('distribution in file /dev/null\n'),
+  })
 })
 
 test('latency fails if no message arrives', async () => {

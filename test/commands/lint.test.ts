@@ -22,14 +22,19 @@ function createConsumer(
 ) {
   const whole = {name, durable_name: name, ack_policy: 'explicit', max_deliver: 5, ...config}
   const filter = config.filter_subject ? `.${config.filter_subject}` : ''
-  return client.api(`CONSUMER.CREATE.${stream}.${name}${filter}`, {stream_name: stream, config: whole})
+  return client.api(`CONSUMER.CREATE.${stream}.${name}${filter}`, {
+    stream_name: stream,
+    config: whole,
+  })
 }
 
 /** Requests the next messages of a consumer, and waits for them. */
 async function pull(stream: string, consumer: string, batch: number) {
   const reply = `pulled.${stream}.${Math.random()}`
   const inbox = await client.listen(reply)
-  client.nc.publish(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`, JSON.stringify({batch}), {reply})
+  client.nc.publish(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`, JSON.stringify({batch}), {
+    reply,
+  })
   return inbox.until(batch)
 }
 
@@ -57,6 +62,7 @@ beforeAll(async () => {
     subjects: [],
     sources: [{name: 'FILTERS'}, {name: 'FILTERS', filter_subject: 'filters.a'}],
   })
+
   await Promise.all([
     createConsumer('WORK', 'A', {filter_subject: 'work.a'}),
     createConsumer('WORK', 'B', {filter_subject: 'work.b'}),
@@ -65,15 +71,24 @@ beforeAll(async () => {
     createConsumer('CONSUMERS', 'FEW', {max_ack_pending: 10, max_batch: 500}),
     createConsumer('CONSUMERS', 'PUSH', {deliver_subject: 'pushed', deliver_group: 'workers'}),
     createConsumer('CONSUMERS', 'UNUSED'),
-    createConsumer('JOBS', 'PUSH', {deliver_subject: 'jobs', deliver_group: 'workers', max_deliver: 7}),
+    createConsumer('JOBS', 'PUSH', {
+      deliver_subject: 'jobs',
+      deliver_group: 'workers',
+      max_deliver: 7,
+    }),
     createConsumer('WORK', 'ENDLESS', {filter_subject: 'work.c', max_deliver: -1}),
     ...Array.from({length: 100}, (_, i) =>
-      createConsumer('STORM', `E${i}`, {durable_name: undefined, inactive_threshold: HOUR, mem_storage: true}),
+      createConsumer('STORM', `E${i}`, {
+        durable_name: undefined,
+        inactive_threshold: HOUR,
+        mem_storage: true,
+      }),
     ),
     client.storeNumbers('window.x', 20),
     ...Array.from({length: 17}, (_, key) => client.storeNumbers(`$KV.B.${key}`, 64)),
     client.storeNumbers('consumers.x', 2),
   ])
+
   // Servers reject a new consumer with an overlapping filter, but clusters allow such an update.
   await createConsumer('WORK', 'B', {filter_subject: 'work.a'})
 })
@@ -103,7 +118,9 @@ const MISTAKES = [
 /** Returns the suggested command for each problem. Omits all unused consumers but UNUSED. */
 async function found(): Promise<Map<string, string | undefined>> {
   const {findings} = (await system.app.json('lint --idle 1ms --fail-on never')) as LintReport
-  const relevant = findings.filter(({check, object}) => check !== 'unused' || object.endsWith('UNUSED'))
+  const relevant = findings.filter(
+    ({check, object}) => check !== 'unused' || object.endsWith('UNUSED'),
+  )
   return new Map(relevant.map(({check, object, command}) => [`${check}: ${object}`, command]))
 }
 
@@ -128,7 +145,9 @@ test('finds each problem, and its commands fix it', async () => {
   // Rules about the current state are tested in problems.test.ts.
   const rules = Object.keys(RULES).filter((name) => name !== 'orphans' && !(name in STATE_RULES))
   rules.push('no-dead-letters')
-  expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(rules.sort())
+  expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(
+    rules.sort(),
+  )
 
   for (const command of commands.values()) {
     const running = system.app.shellInTerminal(command!)
@@ -147,6 +166,7 @@ test('finds a mirror of another domain next to a stream with the same subjects',
   await (await connectTo(hub.url)).createStream('ORDERS')
   const here = await connectTo(leaf.url)
   await here.createStream('OWN', {subjects: ['orders.new', 'own']})
+
   const mirror = {name: 'ORDERS', external: {api: '$JS.hub.API'}}
   await here.createStream('COPY', {subjects: undefined, mirror})
   expect(await leaf.nats.json('lint --check copies')).toMatchObject({
@@ -168,9 +188,13 @@ test('finds streams that cannot be reached, as the last test', async () => {
   const {cluster} = await client.api('STREAM.INFO.LOST')
   await system.servers.find(({name}) => name === cluster.leader)!.kill()
   const findings = async () =>
-    JSON.parse((await system.app('lint --check leader --timeout 5s --json')).stdout || '{}').findings ?? []
+    JSON.parse((await system.app('lint --check leader --timeout 5s --json')).stdout || '{}')
+      .findings ?? []
   const evidence = expect.stringContaining('cannot be reached')
+
   await expect
     .poll(findings)
-    .toContainEqual(expect.objectContaining({check: 'leader', severity: 'critical', object: 'LOST', evidence}))
+    .toContainEqual(
+      expect.objectContaining({check: 'leader', severity: 'critical', object: 'LOST', evidence}),
+    )
 })

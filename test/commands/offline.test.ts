@@ -50,7 +50,9 @@ test('errors name the stream or consumer that is offline', async () => {
     ),
   })
   expect(await run('consumer info S K1')).toMatchObject({
-    stderr: expect.stringMatching(/consumer is offline \(10119\): S > K1\n.*: nats consumer rm S K1\n/),
+    stderr: expect.stringMatching(
+      /consumer is offline \(10119\): S > K1\n.*: nats consumer rm S K1\n/,
+    ),
   })
 })
 
@@ -58,7 +60,12 @@ test('a stream or consumer that is offline can be deleted', async () => {
   expect(await run('consumer rm S K1')).toMatchObject({
     stderr: expect.stringContaining('Really delete Consumer S > K1?'),
   })
-  expect(await run('stream rm GONE')).toMatchObject({stderr: expect.stringContaining('] Really delete Stream GONE?"')})
-  expect(await run('stream rm GONE --dry-run')).toMatchObject({stdout: 'Would delete Stream GONE\n', code: 10})
+  expect(await run('stream rm GONE')).toMatchObject({
+    stderr: expect.stringContaining('] Really delete Stream GONE?"'),
+  })
+  expect(await run('stream rm GONE --dry-run')).toMatchObject({
+    stdout: 'Would delete Stream GONE\n',
+    code: 10,
+  })
   expect(await run('stream rm GONE --force')).toMatchObject({code: 0})
 })

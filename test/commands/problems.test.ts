@@ -16,12 +16,36 @@ const CONFIG = `
 let server: TestServer
 let app: string
 
-/** For each problem: a command that shows it, the check that finds it, its severity, stream, consumer and text. */
+/**
+ * For each problem: a command that shows it, the check that finds it, its severity, stream,
+ * consumer and text.
+ */
 const PROBLEMS = [
-  ['consumer info WORK W', 'blocked', 'critical', 'WORK', 'W', 'is blocked: max ack pending (5) reached'],
+  [
+    'consumer info WORK W',
+    'blocked',
+    'critical',
+    'WORK',
+    'W',
+    'is blocked: max ack pending (5) reached',
+  ],
   ['consumer info TASKS P', 'paused', 'warning', 'TASKS', 'P', 'is paused until 20'],
-  ['stream info EVENTS', 'interest', 'critical', 'EVENTS', '', 'has no consumer, so it drops every message'],
-  ['stream info FULL', 'full', 'critical', 'FULL', '', 'has 100% of its 2 messages; new messages are refused'],
+  [
+    'stream info EVENTS',
+    'interest',
+    'critical',
+    'EVENTS',
+    '',
+    'has no consumer, so it drops every message',
+  ],
+  [
+    'stream info FULL',
+    'full',
+    'critical',
+    'FULL',
+    '',
+    'has 100% of its 2 messages; new messages are refused',
+  ],
 ] as const
 
 beforeAll(async () => {
@@ -34,6 +58,7 @@ beforeAll(async () => {
   await createStream('FULL', {max_msgs: 2, discard: 'new'})
   await storeNumbers('work.x', 60)
   await storeNumbers('full.x', 2)
+
   const onApp = server.nats.on(() => app)
   await onApp.each([
     'consumer add WORK W --pull --ack explicit --max-pending 5 --max-deliver 9 --defaults',
@@ -51,7 +76,11 @@ test.each(PROBLEMS)(
     expect((await user(info)).stderr).toContain(`WARNING: ${object} ${text}`)
     expect((await user('stream report')).stderr).toContain(`WARNING: ${object} ${text}`)
 
-    const found = expect.objectContaining({check, severity, evidence: expect.stringContaining(text)})
+    const found = expect.objectContaining({
+      check,
+      severity,
+      evidence: expect.stringContaining(text),
+    })
     const lint = JSON.parse((await user(`lint --check ${check} --json`)).stdout)
     expect(lint.findings).toEqual([expect.objectContaining({object})])
     expect(lint.findings).toEqual([found])
@@ -73,7 +102,9 @@ test('lint reports that the account is near its limits, as server doctor does', 
   const {createStream, store} = await connectTo(url)
   await createStream('S', {storage: 'memory'})
   const small = server.nats.on(() => url)
-  expect((await small('lint --check account')).stdout).toBe('All is well: 1 stream, 0 consumers, 1 check\n')
+  expect((await small('lint --check account')).stdout).toBe(
+    'All is well: 1 stream, 0 consumers, 1 check\n',
+  )
   await store([{subject: 's.x', body: Buffer.alloc(9500)}])
   expect((await small('lint --check account')).stdout).toMatch(
     /^WARNING Accounts near .*\n.*\n {2}the account: memory: 9\.\d KiB of/,

@@ -1,7 +1,12 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import type {Nats} from '../support/run/cli.ts'
 import {type Client, connectTo, until} from '../support/servers/client.ts'
-import {startCluster, startServer, type TestCluster, type TestServer} from '../support/servers/server.ts'
+import {
+  startCluster,
+  startServer,
+  type TestCluster,
+  type TestServer,
+} from '../support/servers/server.ts'
 
 const LINES = 24_000
 const text = Array.from({length: LINES}, (_, i) => `${i + 1}\n`).join('')
@@ -24,6 +29,7 @@ describe('publishing to a cluster', () => {
   beforeAll(async () => {
     servers = await startCluster(3)
   })
+
   const leader = async (name: string) => (await client.api(`STREAM.INFO.${name}`)).cluster?.leader
   const messages = async (name: string) => (await client.api(`STREAM.INFO.${name}`)).state.messages
 
@@ -32,19 +38,28 @@ describe('publishing to a cluster', () => {
     client = await connectTo(servers.url)
     await client.createStream(name, {num_replicas: 3})
     const flags = ['--send-on', 'newline', '--timeout', '15s']
-    const running = servers.nats.start(['pub', '-J', '--json', `${name.toLowerCase()}.x`, ...flags, ...args], {
-      stdin: text,
-      timeout: 80_000,
-    })
+    const running = servers.nats.start(
+      ['pub', '-J', '--json', `${name.toLowerCase()}.x`, ...flags, ...args],
+      {
+        stdin: text,
+        timeout: 80_000,
+      },
+    )
     running.end()
     await until(async () => (await messages(name)) > 1000)
     await fault()
     return running.done
   }
+
   const stepDown = (name: string) => () => client.api(`STREAM.LEADER.STEPDOWN.${name}`)
 
   test('stores messages with IDs once after a leader change, and in order unless it reports otherwise', async () => {
-    const {stdout, stderr, code} = await publish('IDS', ['-H', 'Nats-Msg-Id:{{ID}}', '--keep-going'], stepDown('IDS'))
+    const {stdout, stderr, code} = await publish(
+      'IDS',
+      ['-H', 'Nats-Msg-Id:{{ID}}', '--keep-going'],
+      stepDown('IDS'),
+    )
+
     const {lines, copies} = await stored(servers[0]!.nats, 'IDS')
     expect([code, lines.length, reported(stdout), copies]).toEqual([0, LINES, LINES, 0])
     if (!stderr.includes('Out of order')) expect(lines.join('\n')).toBe(text.trimEnd())
@@ -56,8 +71,10 @@ describe('publishing to a cluster', () => {
     expect(copies).toBe(0)
     expect(lines.length).toBeGreaterThanOrEqual(reported(stdout))
     expect(lines).toEqual([...lines].sort((a, b) => Number(a) - Number(b)))
-    if (code === 0) expect(lines.length).toBe(LINES)
-    else {
+
+    if (code === 0) {
+      expect(lines.length).toBe(LINES)
+    } else {
       expect([6, 7, 9]).toContain(code)
       expect(withoutTimes(stderr)).toMatch(/Stored [\d,]+ messages.*\nnats: error: line [\d,]+: /)
     }
@@ -71,20 +88,29 @@ describe('publishing to a cluster', () => {
       data: String(i >> 1),
       headers: {'Nats-Msg-Id': String(i >> 1)},
     }))
+
     const stdin = records.map((record) => `${JSON.stringify(record)}\n`).join('')
-    const {stdout, code, stderr} = await servers.nats('pub -J --ndjson --json --timeout 15s', {stdin})
+    const {stdout, code, stderr} = await servers.nats('pub -J --ndjson --json --timeout 15s', {
+      stdin,
+    })
     expect([code, stderr]).toEqual([0, ''])
+
     const sequences = [...stdout.matchAll(/"seq":(\d+)/g)].map(([, seq]) => Number(seq))
     expect(sequences.sort((a, b) => a - b)).toEqual(records.map((_, i) => (i >> 1) + 1))
   })
 
   test('continues after the leader was killed, and stores all messages once', async () => {
     let killed: TestServer | undefined
-    const {stdout, stderr, code} = await publish('KILLED', ['-H', 'Nats-Msg-Id:{{ID}}', '--keep-going'], async () => {
-      const name = await leader('KILLED')
-      killed = servers.find((server) => server.name === name)!
-      await killed.kill()
-    })
+    const {stdout, stderr, code} = await publish(
+      'KILLED',
+      ['-H', 'Nats-Msg-Id:{{ID}}', '--keep-going'],
+      async () => {
+        const name = await leader('KILLED')
+        killed = servers.find((server) => server.name === name)!
+        await killed.kill()
+      },
+    )
+
     const alive = servers.find((server) => server !== killed)!
     const {lines, copies} = await stored(alive.nats, 'KILLED')
     expect(copies).toBe(0)
@@ -98,7 +124,9 @@ describe('publishing to a single server', () => {
   const begin = async (args: string[]) => {
     const server = await startServer({jetstream: true})
     await (await connectTo(server.url)).createStream('S')
-    const running = server.nats.start(['pub', '-J', 's.x', '--send-on', 'newline', ...args], {stdin: 'one\n'})
+    const running = server.nats.start(['pub', '-J', 's.x', '--send-on', 'newline', ...args], {
+      stdin: 'one\n',
+    })
     await running.waitFor('stderr', /Sequence: 1\n/)
     return {server, running}
   }
@@ -120,8 +148,11 @@ describe('publishing to a single server', () => {
     await server.kill()
     await running.waitFor('stderr', /Disconnected/)
     running.write('two\n')
+
     const {stderr, code} = await running.done
-    expect(withoutTimes(stderr)).toMatch(/Stored 1 message\nnats: error: no connection to a server for 1s\n/)
+    expect(withoutTimes(stderr)).toMatch(
+      /Stored 1 message\nnats: error: no connection to a server for 1s\n/,
+    )
     expect(code).toBe(5)
   })
 })

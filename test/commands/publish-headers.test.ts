@@ -33,20 +33,25 @@ const publishBlocks = (subject: string, reply: string) =>
 
 async function storedBlocks(client: Client, stream: string, first: number): Promise<string[]> {
   const blocks = []
-  for (let seq = first; seq < first + BLOCKS.length; seq++)
+  for (let seq = first; seq < first + BLOCKS.length; seq++) {
     blocks.push((await client.api(`STREAM.MSG.GET.${stream}`, {seq})).message.hdrs)
+  }
   return blocks.map((hdrs) => Buffer.from(hdrs, 'base64').toString('latin1'))
 }
 
 const expected = BLOCKS.map((block) => block.toString('latin1'))
 /** The same header blocks after a conversion to JSON, which groups the values of a name. */
-const replayed = expected.map((block) => block.replace('A: 1\r\nb: 2\r\nA: 3', 'A: 1\r\nA: 3\r\nb: 2'))
+const replayed = expected.map((block) =>
+  block.replace('A: 1\r\nb: 2\r\nA: 3', 'A: 1\r\nA: 3\r\nb: 2'),
+)
 
 describe('headers that are not text', () => {
   test('survive stream cat --json | pub --ndjson', async () => {
     await publishBlocks('from.stream', '')
     expect(await storedBlocks(from!, 'FROM', 1)).toEqual(expected)
-    const {stderr, code} = await nats.shell(`nats stream cat FROM --json | nats -s ${copy.url} pub -J --ndjson -q`)
+    const {stderr, code} = await nats.shell(
+      `nats stream cat FROM --json | nats -s ${copy.url} pub -J --ndjson -q`,
+    )
     expect([stderr, code]).toEqual(['', 0])
     expect(await storedBlocks(to!, 'TO', 1)).toEqual(replayed)
   })
@@ -72,6 +77,7 @@ describe('headers that are not text', () => {
     await running.waitFor('stderr', /Listening/)
     await publishBlocks('echo', 'from.echoed')
     expect((await running.done).code).toBe(0)
+
     const counted = expected.map((block, i) =>
       block.replace('NATS/1.0\r\n', `NATS/1.0\r\nNATS-Reply-Counter: ${i}\r\n`),
     )

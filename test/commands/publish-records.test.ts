@@ -13,12 +13,19 @@ const {nats, port} = server
 const client = await connectTo(server.url)
 await client.createStream('COPY')
 await client.createStream('FROM')
-await client.createStream('KV_B', {subjects: ['$KV.B.>'], max_msgs_per_subject: 5, allow_rollup_hdrs: true})
+await client.createStream('KV_B', {
+  subjects: ['$KV.B.>'],
+  max_msgs_per_subject: 5,
+  allow_rollup_hdrs: true,
+})
 
 /** Messages that do not survive a conversion to plain text. */
 const MESSAGES = [
   {block: headerBlock('A: 1\r\nA: 2\r\nName: caf\xe9\r\n'), data: Buffer.of(0xff, 0, 10)},
-  {block: headerBlock('Gr\xc3\xb6\xc3\x9fe: gro\xc3\x9f\r\n'), data: Buffer.from('{"data": "Jürgen"}\r\n\u2028')},
+  {
+    block: headerBlock('Gr\xc3\xb6\xc3\x9fe: gro\xc3\x9f\r\n'),
+    data: Buffer.from('{"data": "Jürgen"}\r\n\u2028'),
+  },
   {block: headerBlock('Empty: \r\n'), data: Buffer.alloc(0)},
   {data: Buffer.from('aGVsbG8=')},
 ]
@@ -48,7 +55,9 @@ const printEach = async (command: (i: number) => string) => {
 /** Sends the messages to a running command, and ends it when it has printed them. */
 async function printLive(command: string, subject: string, reply?: string): Promise<string> {
   const running = nats.start(`${command} --json`)
-  await until(async () => (await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()).includes(`"${subject}"`))
+  await until(async () =>
+    (await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()).includes(`"${subject}"`),
+  )
   await send(() => subject, reply)
   await running.waitFor('stdout', ALL)
   running.kill('SIGINT')
@@ -73,7 +82,11 @@ const PRINTERS: {[id: string]: () => Promise<string>} = {
     return printEach((i) => `request ask ${i}`)
   },
   async 'service:request'() {
-    await offer(client.nc, {name: 'store'}, {get: (_, request) => respond(request.string(), request.reply)})
+    await offer(
+      client.nc,
+      {name: 'store'},
+      {get: (_, request) => respond(request.string(), request.reply)},
+    )
     return printEach((i) => `service request store get ${i}`)
   },
   'stream:cat': () => print('stream cat FROM'),
@@ -120,32 +133,48 @@ const expected = MESSAGES.map(({block = Buffer.alloc(0), data}) => ({
 }))
 
 test('every command that prints messages is tested here', () => {
-  const shapes: {[id: string]: Output[]} = JSON.parse(readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'))
-  const hasMessages = ({shape}: Output) => shape instanceof Object && ('encoding' in shape || 'hdrs' in shape)
+  const shapes: {[id: string]: Output[]} = JSON.parse(
+    readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'),
+  )
+  const hasMessages = ({shape}: Output) =>
+    shape instanceof Object && ('encoding' in shape || 'hdrs' in shape)
+
   // `stream view` only prints to a terminal.
-  const ids = Object.keys(shapes).filter((id) => id !== 'stream:view' && shapes[id]!.some(hasMessages))
+  const ids = Object.keys(shapes).filter(
+    (id) => id !== 'stream:view' && shapes[id]!.some(hasMessages),
+  )
   expect(Object.keys(PRINTERS).sort()).toEqual(ids.sort())
 })
 
-test.each(Object.keys(PRINTERS))('publish --ndjson sends what %s --json prints, byte for byte', async (id) => {
-  const subject = `copy.${id.replace(':', '.')}`
-  const records = await PRINTERS[id]!()
-  const published = await nats(`publish ${subject} --ndjson --jetstream --quiet`, {stdin: records})
-  expect(published).toMatchObject({stdout: '', stderr: '', code: 0})
-  expect(await stored('COPY', subject)).toEqual(expected)
-})
+test.each(Object.keys(PRINTERS))(
+  'publish --ndjson sends what %s --json prints, byte for byte',
+  async (id) => {
+    const subject = `copy.${id.replace(':', '.')}`
+    const records = await PRINTERS[id]!()
+    const published = await nats(`publish ${subject} --ndjson --jetstream --quiet`, {
+      stdin: records,
+    })
+    expect(published).toMatchObject({stdout: '', stderr: '', code: 0})
+    expect(await stored('COPY', subject)).toEqual(expected)
+  },
+)
 
 test('publish --ndjson accepts responses to STREAM.MSG.GET', async () => {
   const ask = (i: number) => `request '$JS.API.STREAM.MSG.GET.FROM' '{"seq":${i + 1}}' --raw`
   const responses: string[] = []
   for (let i = 0; i < COUNT; i++) responses.push((await nats(ask(i))).stdout)
-  const published = await nats('publish copy.api --ndjson --jetstream --quiet', {stdin: responses.join('')})
+  const published = await nats('publish copy.api --ndjson --jetstream --quiet', {
+    stdin: responses.join(''),
+  })
   expect(published).toMatchObject({stdout: '', stderr: '', code: 0})
   expect(await stored('COPY', 'copy.api')).toEqual(expected)
 })
 
 test.each([
-  ['subscribe --stream FROM --last -T --headers-only --json', 'record 1: it has no body: "data" is missing'],
+  [
+    'subscribe --stream FROM --last -T --headers-only --json',
+    'record 1: it has no body: "data" is missing',
+  ],
   ['kv ls B --json', 'record 1: it has no body: "value" is missing'],
   [
     `request '$JS.API.STREAM.MSG.GET.FROM' '{"seq":99}' --raw`,
@@ -154,7 +183,8 @@ test.each([
 ])('publish --ndjson refuses records without a body: %s', async (command, problem) => {
   const records = (await nats(command)).stdout
   const {messages} = (await client.api('STREAM.INFO.COPY')).state
-  for (const flags of ['', '--jetstream'])
+  for (const flags of ['', '--jetstream']) {
     await nats.fails(`publish copy.none --ndjson ${flags}`, 1, problem, {stdin: records})
+  }
   expect((await client.api('STREAM.INFO.COPY')).state.messages).toBe(messages)
 })

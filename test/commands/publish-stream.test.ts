@@ -38,7 +38,9 @@ const lines = (first: number, last: number) =>
   Array.from({length: last - first + 1}, (_, i) => `${first + i}\n`).join('')
 
 /** The messages of the stream, as `stream cat` reads them. */
-async function stored(): Promise<{subject: string; headers?: Record<string, string[]>; data: string}[]> {
+async function stored(): Promise<
+  {subject: string; headers?: Record<string, string[]>; data: string}[]
+> {
   const {stdout} = await nats(['stream', 'cat', stream, '--json'])
   return stdout
     .split('\n')
@@ -57,8 +59,11 @@ test('more than 20 messages have a progress bar in a terminal', async () => {
 
 test('many lines are stored in order', async () => {
   await create()
-  const {stderr, code} = await nats(['pub', '-J', subject(), '--send-on', 'newline'], {stdin: lines(1, 30_000)})
+  const {stderr, code} = await nats(['pub', '-J', subject(), '--send-on', 'newline'], {
+    stdin: lines(1, 30_000),
+  })
   expect(code).toBe(0)
+
   const status = withoutTimes(stderr).split('\n')
   expect(status.slice(0, -2)).toEqual([
     'Reading payload from STDIN',
@@ -67,7 +72,10 @@ test('many lines are stored in order', async () => {
       `Stored in Stream: ${stream} Sequence: ${i + 1}`,
     ]).flat(),
   ])
-  expect(status.at(-2)).toMatch(/^Stored 30,000 messages in .*; .*\/s\. Stream: \w+ Sequence: 30000$/)
+  expect(status.at(-2)).toMatch(
+    /^Stored 30,000 messages in .*; .*\/s\. Stream: \w+ Sequence: 30000$/,
+  )
+
   const {stdout} = await nats(['stream', 'cat', stream, '--raw'])
   expect(stdout).toBe(lines(1, 30_000))
 })
@@ -87,7 +95,9 @@ test('a stream of another account acknowledges messages through an import', asyn
   const store = await connectTo(server.url, {user: 'store', pass: 's'})
   await store.createStream('STORED', {subjects: ['stored.>']})
   const login = ['--user', 'import', '--password', 'i']
-  const {stderr, code} = await nats(['pub', '-J', 'there.x', '--send-on', 'newline', ...login], {stdin: lines(1, 12)})
+  const {stderr, code} = await nats(['pub', '-J', 'there.x', '--send-on', 'newline', ...login], {
+    stdin: lines(1, 12),
+  })
   expect(code).toBe(0)
   expect([...stderr.matchAll(/Sequence: (\d+)/g)].map(([, seq]) => Number(seq))).toEqual(
     Array.from({length: 12}, (_, i) => i + 1),
@@ -105,7 +115,16 @@ test('an interrupted run reports how many messages are stored', async () => {
 })
 
 test('an account without JetStream is reported', async () => {
-  const {stderr, code} = await nats(['pub', '-J', subject(), 'x', '--user', 'none', '--password', 'n'])
+  const {stderr, code} = await nats([
+    'pub',
+    '-J',
+    subject(),
+    'x',
+    '--user',
+    'none',
+    '--password',
+    'n',
+  ])
   expect(stderr).toMatch(/^nats: error: .*JetStream.* not .*\nnats: hint: /)
   expect(code).toBe(7)
 })
@@ -113,8 +132,12 @@ test('an account without JetStream is reported', async () => {
 test('a missing permission is reported at once', async () => {
   await create()
   const login = ['--user', 'limited', '--password', 'l', '--timeout', '30s']
-  const {stderr, code} = await nats(['pub', '-J', subject('denied'), 'x', ...login], {timeout: 10_000})
-  expect(stderr).toMatch(new RegExp(`^nats: error: not permitted to publish to "${subject('denied')}"\n`))
+  const {stderr, code} = await nats(['pub', '-J', subject('denied'), 'x', ...login], {
+    timeout: 10_000,
+  })
+  expect(stderr).toMatch(
+    new RegExp(`^nats: error: not permitted to publish to "${subject('denied')}"\n`),
+  )
   expect(code).toBe(4)
 })
 
@@ -126,10 +149,14 @@ test('a missing permission to receive acknowledgements is reported at once, and 
     ['-J', '--send-on', 'newline'],
     ['--atomic', '--send-on', 'newline'],
   ]) {
-    const {stderr, code} = await nats(['pub', subject(), ...args, '-q', ...login], {stdin: 'a\nb\n', timeout: 10_000})
+    const {stderr, code} = await nats(['pub', subject(), ...args, '-q', ...login], {
+      stdin: 'a\nb\n',
+      timeout: 10_000,
+    })
     expect(stderr).toMatch(/nats: error: .*not permitted to subscribe to "_INBOX\./)
     expect(code).toBe(4)
   }
+
   const {code} = await nats(['pub', '-J', subject(), 'x', ...login, '--inbox-prefix', 'mine'])
   expect(code).toBe(0)
 })
@@ -138,7 +165,9 @@ test('a response that does not come from a stream is reported', async () => {
   client.nc.subscribe('echo.x', {callback: (_, msg) => void msg.respond('pong')})
   await client.nc.flush()
   const {stderr, code} = await nats('pub -J echo.x x')
-  expect(stderr).toBe('nats: error: the message may not be stored: the answer does not come from a stream\n')
+  expect(stderr).toBe(
+    'nats: error: the message may not be stored: the answer does not come from a stream\n',
+  )
   expect(code).toBe(1)
 })
 
@@ -146,7 +175,9 @@ test('after --timeout, a message may or may not be stored', async () => {
   client.nc.subscribe('silent.x')
   await client.nc.flush()
   const {stderr, code} = await nats('pub -J silent.x x --timeout 1s')
-  expect(stderr).toMatch(/^nats: error: no acknowledgement within 1s; it may or may not be stored\nnats: hint: /)
+  expect(stderr).toMatch(
+    /^nats: error: no acknowledgement within 1s; it may or may not be stored\nnats: hint: /,
+  )
   expect(code).toBe(6)
 })
 
@@ -154,7 +185,9 @@ test('a line that is not stored ends the run while stdin is open', async () => {
   await create({max_msgs: 1, discard: 'new'})
   const running = nats.start(['pub', '-J', subject(), '--send-on', 'newline'], {stdin: 'a\nb\n'})
   const {stderr, code} = await running.done
-  expect(withoutTimes(stderr)).toMatch(/Stored 1 message\nnats: error: line 2: maximum messages exceeded \(10077\)\n$/)
+  expect(withoutTimes(stderr)).toMatch(
+    /Stored 1 message\nnats: error: line 2: maximum messages exceeded \(10077\)\n$/,
+  )
   expect(code).toBe(9)
 })
 
@@ -170,25 +203,49 @@ test('--atomic stores nothing if it is interrupted', async () => {
 
 testRefusals('pub', [
   [['-J', 'a', 'x', '--reply', 'b'], '--reply and --jetstream contradict each other'],
-  [['a', 'x', '--reply', 'b', '--schedule-dest', 'c'], '--reply and --schedule-dest contradict each other'],
+  [
+    ['a', 'x', '--reply', 'b', '--schedule-dest', 'c'],
+    '--reply and --schedule-dest contradict each other',
+  ],
   [['a', 'x', '--keep-going'], '--keep-going needs --jetstream'],
   [
     ['--atomic', 'a', 'x', '--count', '3'],
     'atomic batch publishing requires JetStream and STDIN with --send-on=newline',
   ],
-  [['--atomic', 'a', '--send-on', 'newline', '--keep-going'], '--atomic and --keep-going contradict each other'],
-  [['--atomic', 'a', '--send-on', 'newline', '--sleep', '1s'], '--atomic and --sleep contradict each other'],
+  [
+    ['--atomic', 'a', '--send-on', 'newline', '--keep-going'],
+    '--atomic and --keep-going contradict each other',
+  ],
+  [
+    ['--atomic', 'a', '--send-on', 'newline', '--sleep', '1s'],
+    '--atomic and --sleep contradict each other',
+  ],
   [['a', 'x', '--schedule-after', '10s'], '--schedule-after needs a subject'],
   [['a', 'x', '--schedule-dest', 'b'], '--schedule-dest needs a time'],
   [
     ['a', 'x', '--schedule-every', '1h', '--schedule-after', '1m', '--schedule-dest', 'b'],
     '--schedule-every may not be used with --schedule-at or --schedule-after',
   ],
-  [['a', 'x', '--schedule-after', '0s', '--schedule-dest', 'b'], '--schedule-after must be greater than 0'],
-  [['a', 'x', '--schedule-every', '0s', '--schedule-dest', 'b'], '--schedule-every must be greater than 0'],
-  [['a', 'x', '--schedule-ttl', '0', '--schedule-dest', 'b'], '--schedule-ttl must be greater than 0'],
-  [['a', 'x', '--schedule-at', 'tomorrow', '--schedule-dest', 'b'], '--schedule-at: "tomorrow" is not a time'],
-  [['a', 'x', '--schedule-every', '1h', '--schedule-dest', 'a b'], '--schedule-dest "a b" contains white space'],
+  [
+    ['a', 'x', '--schedule-after', '0s', '--schedule-dest', 'b'],
+    '--schedule-after must be greater than 0',
+  ],
+  [
+    ['a', 'x', '--schedule-every', '0s', '--schedule-dest', 'b'],
+    '--schedule-every must be greater than 0',
+  ],
+  [
+    ['a', 'x', '--schedule-ttl', '0', '--schedule-dest', 'b'],
+    '--schedule-ttl must be greater than 0',
+  ],
+  [
+    ['a', 'x', '--schedule-at', 'tomorrow', '--schedule-dest', 'b'],
+    '--schedule-at: "tomorrow" is not a time',
+  ],
+  [
+    ['a', 'x', '--schedule-every', '1h', '--schedule-dest', 'a b'],
+    '--schedule-dest "a b" contains white space',
+  ],
 ])
 
 describe('an old server', async () => {
@@ -197,7 +254,10 @@ describe('an old server', async () => {
 
   test.each([
     [['--atomic', 's.x', '--send-on', 'newline'], '--atomic (2.12.0)'],
-    [['s.x', 'x', '--schedule-every', '1h', '--schedule-dest', 's.y'], 'a schedule that repeats (2.14.0)'],
+    [
+      ['s.x', 'x', '--schedule-every', '1h', '--schedule-dest', 's.y'],
+      'a schedule that repeats (2.14.0)',
+    ],
     [['-J', 's.x', 'x', '-H', 'Nats-TTL:5m'], 'Nats-TTL (2.11.0)'],
   ])('refuses %j, but stores messages without new features', async (args, feature) => {
     const refused = await old.nats(['pub', ...args])

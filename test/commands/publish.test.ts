@@ -13,13 +13,17 @@ const {nats} = server
 const subjectOfTest = () => `pub.${++count}`
 const withoutTimes = (text: string) => text.replaceAll(/^\d\d:\d\d:\d\d /gm, '')
 
-/** Runs `nats pub SUBJECT.x ARGS`. Returns its result, its status lines without times, and the received messages. */
+/**
+ * Runs `nats pub SUBJECT.x ARGS`. Returns its result, its status lines without times, and the
+ * received messages.
+ */
 async function published(args: string[], options: Options = {}) {
   const subject = subjectOfTest()
   const inbox = await (await connectTo(server.url)).listen(`${subject}.>`)
   const result = await nats(['pub', `${subject}.x`, ...args], options)
   const {nc} = await connectTo(server.url)
   nc.publish(`${subject}.end`)
+
   const messages = await inbox.until(0)
   while (messages.at(-1)?.subject !== `${subject}.end`) await inbox.until(messages.length + 1)
   messages.pop()
@@ -29,7 +33,9 @@ async function published(args: string[], options: Options = {}) {
 test('--reply sets the reply subject, which is no template', async () => {
   const [message] = (await published(['x', '--reply', 'r.{{Count}}'])).messages
   expect(message!.reply).toBe('r.{{Count}}')
-  const [record] = (await published(['--ndjson', '--reply', 'r'], {stdin: '{"data":"x","reply":"gone"}'})).messages
+  const [record] = (
+    await published(['--ndjson', '--reply', 'r'], {stdin: '{"data":"x","reply":"gone"}'})
+  ).messages
   expect(record!.reply).toBe('r')
 })
 
@@ -50,7 +56,9 @@ testRefusals('pub', [
   [['a.x', 'x', '--pace', '1x'], '--pace needs --ndjson'],
   [['--ndjson', '--pace', '0x'], '--pace: "0x" is not a factor'],
   [['--ndjson', '--pace', '1x', '--sleep', '1s'], '--sleep and --pace contradict each other'],
-  ...['a b', 'a..b', 'a.', 'foo.*', 'foo.>', 'x{{ Nope }}'].map((subject) => [[subject, 'x'], 'subject '] as const),
+  ...['a b', 'a..b', 'a.', 'foo.*', 'foo.>', 'x{{ Nope }}'].map(
+    (subject) => [[subject, 'x'], 'subject '] as const,
+  ),
   [['', 'x'], 'the argument SUBJECT is empty'],
   [[], "required argument 'subject' not provided"],
 ])
@@ -60,6 +68,7 @@ test('--sleep waits for more than 24.8 days, the longest that a timer can', asyn
   const inbox = await (await connectTo(server.url)).listen(subject)
   const running = nats.start(['pub', subject, 'x', '--count', '2', '--sleep', '30d'])
   await inbox.until(1)
+
   // Without a wait, the command would have ended before it prints this.
   await running.waitFor('stderr', /Published/)
   running.kill('SIGINT')
@@ -69,7 +78,13 @@ test('--sleep waits for more than 24.8 days, the longest that a timer can', asyn
 
 test('--sleep is the time between messages', async () => {
   const started = performance.now()
-  const {bodies, status, subject} = await published(['x{{Count}}', '--count', '3', '--sleep', '150ms'])
+  const {bodies, status, subject} = await published([
+    'x{{Count}}',
+    '--count',
+    '3',
+    '--sleep',
+    '150ms',
+  ])
   expect(bodies).toEqual(['x1', 'x2', 'x3'])
   expect(performance.now() - started).toBeGreaterThan(300)
   expect(status).toBe(`Published 2 bytes to "${subject}.x"\n`.repeat(3))
@@ -78,15 +93,24 @@ test('--sleep is the time between messages', async () => {
 test.each([
   ['the same message', 'same', 1000],
   ['different messages', 'n{{Count}}', 5000],
-])('--count sends thousands of messages and reports them in one line: %s', async (_, body, wanted) => {
-  const {messages, stdout, status, code} = await published([body, '--count', String(wanted), '-H', 'A:b'])
-  expect(messages.length).toBe(wanted)
-  expect(new Set(messages.map((msg) => msg.string())).size).toBe(body === 'same' ? 1 : wanted)
-  expect(messages.every((msg) => msg.headers!.get('A') === 'b')).toBe(true)
-  expect(stdout).toBe('')
-  expect(status).toMatch(/^Published [15],000 messages in [\d.]+m?s; [\d,]+\/s\n$/)
-  expect(code).toBe(0)
-})
+])(
+  '--count sends thousands of messages and reports them in one line: %s',
+  async (_, body, wanted) => {
+    const {messages, stdout, status, code} = await published([
+      body,
+      '--count',
+      String(wanted),
+      '-H',
+      'A:b',
+    ])
+    expect(messages.length).toBe(wanted)
+    expect(new Set(messages.map((msg) => msg.string())).size).toBe(body === 'same' ? 1 : wanted)
+    expect(messages.every((msg) => msg.headers!.get('A') === 'b')).toBe(true)
+    expect(stdout).toBe('')
+    expect(status).toMatch(/^Published [15],000 messages in [\d.]+m?s; [\d,]+\/s\n$/)
+    expect(code).toBe(0)
+  },
+)
 
 test('more than 20 messages have a progress bar in a terminal', async () => {
   const args = ['pub', subjectOfTest(), 'y', '--count', '30', '--sleep', '20ms', '-s', server.url]
@@ -103,7 +127,8 @@ test('a terminal that is too narrow for a bar shows numbers', async () => {
 })
 
 test('--count sends 200,000 equal messages', async () => {
-  const inMessages = async () => ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {in_msgs: number}).in_msgs
+  const inMessages = async () =>
+    ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {in_msgs: number}).in_msgs
   const before = await inMessages()
   const {stdout} = await nats(['pub', 'many', 'x'.repeat(128), '--count', '200000', '-j'])
   expect(await inMessages()).toBe(before + 200_000)
@@ -116,20 +141,30 @@ test('an interrupted run reports how many messages were sent', async () => {
   const running = nats.start(['pub', subject, 'x', '--count', '1000', '--sleep', '100ms'])
   await inbox.until(2)
   running.kill('SIGINT')
+
   const {stderr, code} = await running.done
-  expect(withoutTimes(stderr)).toMatch(/^Published \d+ messages? before that\nnats: error: interrupted\n$/)
+  expect(withoutTimes(stderr)).toMatch(
+    /^Published \d+ messages? before that\nnats: error: interrupted\n$/,
+  )
   expect(code).toBe(130)
 })
 
 test('an interrupted flood ends at once, and all reported messages were sent', async () => {
   const subject = subjectOfTest()
-  const inMessages = async () => ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {in_msgs: number}).in_msgs
+  const inMessages = async () =>
+    ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {in_msgs: number}).in_msgs
   const before = await inMessages()
   const running = nats.start(['pub', subject, 'x', '--count', '1000000000'])
-  while ((await inMessages()) < before + 1000) await new Promise((resolve) => setTimeout(resolve, 20))
+
+  while ((await inMessages()) < before + 1000) {
+    await new Promise((resolve) => setTimeout(resolve, 20))
+  }
+
   running.kill('SIGTERM')
   const {stderr, code} = await running.done
-  const reported = Number(/Published ([\d,]+) messages before that/.exec(stderr)![1]!.replaceAll(',', ''))
+  const reported = Number(
+    /Published ([\d,]+) messages before that/.exec(stderr)![1]!.replaceAll(',', ''),
+  )
   expect(await inMessages()).toBe(before + reported)
   expect(code).toBe(143)
 })
@@ -139,7 +174,9 @@ test('stdin is published byte for byte', async () => {
   const {messages, status, subject} = await published([], {stdin: bytes})
   expect(messages.length).toBe(1)
   expect(Buffer.compare(messages[0]!.data, bytes)).toBe(0)
-  expect(status).toBe(`Reading payload from STDIN\nPublished ${bytes.length} bytes to "${subject}.x"\n`)
+  expect(status).toBe(
+    `Reading payload from STDIN\nPublished ${bytes.length} bytes to "${subject}.x"\n`,
+  )
 })
 
 test('--send-on newline publishes very long lines', async () => {
@@ -170,10 +207,12 @@ test('publishing continues when the server is back, and reports what may be lost
   running.write('lost\n')
   await shaky.restart()
   await running.waitFor('stderr', /The connection broke; 1 message may not have arrived/)
+
   const inbox = await (await connectTo(shaky.url)).listen('a')
   running.write('three\n')
   running.end()
   await inbox.until(1)
+
   const {stderr, code} = await running.done
   expect(inbox.bodies()).toEqual(['three'])
   expect(stderr).toContain('nats: error: 1 message may not have arrived')
@@ -187,6 +226,7 @@ test('publishing ends with exit code 5 if the server does not come back before -
   await shaky.kill()
   await running.waitFor('stderr', /Disconnected/)
   running.write('lost\n')
+
   const {stderr, code} = await running.done
   expect(stderr).toContain('Published 1 message before that\nnats: error: the connection was lost')
   expect(code).toBe(5)
@@ -206,21 +246,33 @@ test.each([
   ["''", ''],
   ['text', 'text'],
   ['-', 'typed\n'],
-])('in a terminal, publish reads stdin only without a body argument, or for "-": "%s"', async (body, expected) => {
-  const subject = subjectOfTest()
-  const inbox = await (await connectTo(server.url)).listen(subject)
-  const args = ['pub', subject, ...(body === '' ? [] : [body.replace("''", '')]), '-s', server.url]
-  const running = nats.inTerminal(args)
-  if (expected === 'typed\n') {
-    await running.waitFor('stdout', /Reading payload from STDIN/)
-    running.write('typed\n\u0004')
-  }
-  const [msg] = await inbox.until(1)
-  expect(msg!.string()).toBe(expected)
-  expect((await running.done).code).toBe(0)
-})
+])(
+  'in a terminal, publish reads stdin only without a body argument, or for "-": "%s"',
+  async (body, expected) => {
+    const subject = subjectOfTest()
+    const inbox = await (await connectTo(server.url)).listen(subject)
+    const args = [
+      'pub',
+      subject,
+      ...(body === '' ? [] : [body.replace("''", '')]),
+      '-s',
+      server.url,
+    ]
 
-const ndjson = (args: string[], stdin: string | Buffer) => nats(['pub', ...args, '--ndjson'], {stdin: stdin as string})
+    const running = nats.inTerminal(args)
+    if (expected === 'typed\n') {
+      await running.waitFor('stdout', /Reading payload from STDIN/)
+      running.write('typed\n\u0004')
+    }
+
+    const [msg] = await inbox.until(1)
+    expect(msg!.string()).toBe(expected)
+    expect((await running.done).code).toBe(0)
+  },
+)
+
+const ndjson = (args: string[], stdin: string | Buffer) =>
+  nats(['pub', ...args, '--ndjson'], {stdin: stdin as string})
 
 test('--ndjson restores subject, headers and bytes of random messages', async () => {
   const subject = subjectOfTest()
@@ -237,17 +289,20 @@ test('--ndjson restores subject, headers and bytes of random messages', async ()
         : undefined,
     data: i % 2 ? randomBytes(i) : Buffer.from(randomBytes(i).toString('latin1')),
   }))
+
   const {stdout, stderr, code} = await ndjson(
     ['-j'],
     sent.map((message) => `${encodeRecord({...message, reply: 'gone'}, Date.now())}\n`).join(''),
   )
   expect(stderr).toBe('')
+
   expect(JSON.parse(stdout)).toEqual({
     messages: 500,
     bytes: sent.reduce((sum, {data}) => sum + data.length, 0),
     elapsed: expect.any(Number),
   })
   expect(code).toBe(0)
+
   const received = await inbox.until(500)
   for (const [i, {subject, headers, data}] of sent.entries()) {
     const msg = received[i]!
@@ -265,6 +320,7 @@ test('--pace keeps the time between records', async () => {
   const times = ['2026-01-01T00:00:00Z', '2026-01-01T01:00:00Z', '2026-01-01T03:00:00Z']
   const records = times.map((time) => JSON.stringify({subject, data: time, time}))
   const started = performance.now()
+
   // Three hours take 300 ms.
   const {stderr, code} = await ndjson(
     ['--pace', '36000x'],
@@ -280,10 +336,15 @@ test('--pace keeps the time between records', async () => {
 test('a message that is too large is not sent', async () => {
   const limited = await startServer({config: 'max_payload: 1000'})
   const inbox = await (await connectTo(limited.url)).listen('>')
+
   const tooLarge = ['pub', 'a', 'x'.repeat(1001), '-s', limited.url]
   for (const [args, stdin, problem] of [
     [tooLarge, '', 'the message is 1,001 bytes, and the server takes at most 1,000 (1000 B)'],
-    [['pub', 'a', 'x'.repeat(990), '-H', 'A:b', '-s', limited.url], '', 'the message with its headers is 1,008 bytes'],
+    [
+      ['pub', 'a', 'x'.repeat(990), '-H', 'A:b', '-s', limited.url],
+      '',
+      'the message with its headers is 1,008 bytes',
+    ],
     [[...tooLarge, '--count', '1000'], '', 'the message is 1,001 bytes'],
     [['pub', 'a', '-s', limited.url], 'x'.repeat(1001), 'the input is larger than 1,000 bytes'],
     [
@@ -296,6 +357,7 @@ test('a message that is too large is not sent', async () => {
     expect(stderr).toContain(problem)
     expect(code).toBe(1)
   }
+
   const lines = await limited.nats('pub a --send-on newline', {
     stdin: `ok\n${'x'.repeat(1001)}\n`,
   })
@@ -307,7 +369,8 @@ test('a message that is too large is not sent', async () => {
 
 test('a missing permission is reported for one message and for many', async () => {
   const guarded = await startServer({
-    config: 'authorization: {users: [{user: a, password: b, permissions: {publish: {deny: "no.>"}}}]}',
+    config:
+      'authorization: {users: [{user: a, password: b, permissions: {publish: {deny: "no.>"}}}]}',
   })
   // A single message, a flood of equal ones, and different ones.
   for (const more of ['', '--count 100000', '--count 100 -H A:{{Count}}']) {
@@ -324,6 +387,7 @@ test('a hung server is reported after --timeout', async () => {
   const running = stuck.nats.start('pub a --send-on newline --timeout 300ms', {stdin: 'one\n'})
   await running.waitFor('stderr', /Published 3 bytes/)
   await stuck.freeze()
+
   try {
     running.write('two\n')
     const {stderr, code} = await running.done

@@ -12,7 +12,8 @@ const cwd = workerFolder('reader-')
 const home = workerFolder('reader-home-')
 /** Enough changes that a command notices its closed output before the last one. */
 const MANY = 20
-const lines = (line: (i: number) => string, count = MANY) => Array.from({length: count}, (_, i) => line(i)).join('\n')
+const lines = (line: (i: number) => string, count = MANY) =>
+  Array.from({length: count}, (_, i) => line(i)).join('\n')
 
 beforeAll(async () => {
   mkdirSync(join(cwd, 'site'))
@@ -33,6 +34,7 @@ beforeAll(async () => {
   for (const name of ['purged', 'read']) await client.storeNumbers(`${name}.a`, 10)
   const config = {durable_name: 'C', ack_policy: 'explicit'}
   await client.api('CONSUMER.DURABLE.CREATE.READ.C', {stream_name: 'READ', config})
+
   const setUp = [
     'kv add KEYS',
     'kv add FEW',
@@ -52,18 +54,31 @@ async function withoutReader(command: string) {
   return {stderr: stderr.replace(/^\d\d:\d\d:\d\d .*\n/gm, ''), code}
 }
 
-const messages = async (stream: string) => (await client.api(`STREAM.INFO.${stream}`)).state.messages
+const messages = async (stream: string) =>
+  (await client.api(`STREAM.INFO.${stream}`)).state.messages
 const streams = async (pattern: RegExp) =>
   (await client.api('STREAM.NAMES')).streams.filter((name: string) => pattern.test(name)).length
 
 test.each<[command: string, result: () => unknown, expected: unknown]>([
   ['account restore backup', () => streams(/^SAVED/), MANY],
-  ['account backup again --force', () => existsSync(join(cwd, 'again', 'SAVED9', 'backup.json')), true],
+  [
+    'account backup again --force',
+    () => existsSync(join(cwd, 'again', 'SAVED9', 'backup.json')),
+    true,
+  ],
   ['stream backup READ saved', () => existsSync(join(cwd, 'saved', 'backup.json')), true],
   ['stream rm DELETED --force', () => streams(/^DELETED$/), 0],
   ['stream purge PURGED --force', () => messages('PURGED'), 0],
-  ['stream edit READ --max-age 1h --force', async () => (await client.api('STREAM.INFO.READ')).config.max_age, 3600e9],
-  ['consumer pause READ C 1h --force', async () => (await client.api('CONSUMER.INFO.READ.C')).paused, true],
+  [
+    'stream edit READ --max-age 1h --force',
+    async () => (await client.api('STREAM.INFO.READ')).config.max_age,
+    3600e9,
+  ],
+  [
+    'consumer pause READ C 1h --force',
+    async () => (await client.api('CONSUMER.INFO.READ.C')).paused,
+    true,
+  ],
   ['publish lines.a --jetstream --json --send-on newline < lines', () => messages('LINES'), 5000],
   ['object sync site FILES', async () => (await nats.json('object ls FILES')).length, MANY],
   ['kv import KEYS keys', () => messages('KV_KEYS'), MANY],
@@ -71,10 +86,13 @@ test.each<[command: string, result: () => unknown, expected: unknown]>([
   ['context add lab --select', () => existsSync(join(home, '.config/nats/context/lab.json')), true],
   ['auth operator add FIRM', async () => (await nats.json('auth operator list', {home})).length, 1],
   ['bench pub x --msgs 10 --csv out.csv', () => existsSync(join(cwd, 'out.csv')), true],
-])('%s completes its work when the reader of stdout has exited', async (command, result, expected) => {
-  expect(await withoutReader(command)).toEqual({stderr: '', code: 0})
-  expect(await result()).toEqual(expected)
-})
+])(
+  '%s completes its work when the reader of stdout has exited',
+  async (command, result, expected) => {
+    expect(await withoutReader(command)).toEqual({stderr: '', code: 0})
+    expect(await result()).toEqual(expected)
+  },
+)
 
 test.each([
   ['stream rm NOSUCH --force', 3, 'stream not found'],
@@ -95,9 +113,19 @@ test.each([
 })
 
 test('reply completes the commands that it has started', async () => {
-  const running = nats.startShell(`nats reply charge --command "sh -c 'sleep 1; echo charged'" | head -1`, {cwd})
-  await until(async () => (await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()).includes('"charge"'))
-  const answers = ['one', 'two', 'three'].map((body) => client.nc.request('charge', body, {timeout: 10_000}))
-  expect((await Promise.all(answers)).map((answer) => answer.string())).toEqual(Array(3).fill('charged\n'))
+  const running = nats.startShell(
+    `nats reply charge --command "sh -c 'sleep 1; echo charged'" | head -1`,
+    {cwd},
+  )
+  await until(async () =>
+    (await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()).includes('"charge"'),
+  )
+
+  const answers = ['one', 'two', 'three'].map((body) =>
+    client.nc.request('charge', body, {timeout: 10_000}),
+  )
+  expect((await Promise.all(answers)).map((answer) => answer.string())).toEqual(
+    Array(3).fill('charged\n'),
+  )
   expect(await running.done).toMatchObject({stdout: 'one\n', code: 0})
 })

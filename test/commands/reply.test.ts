@@ -14,7 +14,10 @@ const {nats} = server
 const withoutTimes = (text: string) => text.replaceAll(/^\d\d:\d\d:\d\d /gm, '')
 
 /** Starts `nats reply SUBJECT.> ARGS`, and waits until it listens. */
-async function replying(args: string[], options: Options = {}): Promise<{running: Running; subject: string}> {
+async function replying(
+  args: string[],
+  options: Options = {},
+): Promise<{running: Running; subject: string}> {
   const subject = `rp${++count}`
   const running = nats.start(['reply', `${subject}.>`, ...args], {
     ...options,
@@ -24,11 +27,18 @@ async function replying(args: string[], options: Options = {}): Promise<{running
   return {running, subject}
 }
 
-async function ask(subject: string, body: string | Uint8Array = '', header: Record<string, string> = {}) {
+async function ask(
+  subject: string,
+  body: string | Uint8Array = '',
+  header: Record<string, string> = {},
+) {
   const {nc} = await connectTo(server.url)
   const h = headers()
   for (const [name, value] of Object.entries(header)) h.append(name, value)
-  const msg = await nc.request(subject, body, {timeout: 10_000, headers: h.keys().length > 0 ? h : undefined})
+  const msg = await nc.request(subject, body, {
+    timeout: 10_000,
+    headers: h.keys().length > 0 ? h : undefined,
+  })
   return {body: msg.string(), data: msg.data, headers: Object.fromEntries(msg.headers ?? [])}
 }
 
@@ -46,7 +56,10 @@ test('a queue group shares requests, and loses none when --count is reached', as
   const subject = `rp${++count}`
   const args = ['reply', subject, 'a', '--queue', 'g', '--count', '50', '-s', server.url]
   const group = [nats.start(args), nats.start(args)]
-  await Promise.all(group.map((running) => running.waitFor('stderr', /Listening on "\w+" in group "g"/)))
+  await Promise.all(
+    group.map((running) => running.waitFor('stderr', /Listening on "\w+" in group "g"/)),
+  )
+
   const {nc} = await connectTo(server.url)
   await Promise.all(Array.from({length: 100}, () => nc.request(subject, '', {timeout: 5000})))
   for (const running of group) {
@@ -58,7 +71,9 @@ test('a queue group shares requests, and loses none when --count is reached', as
 
 test('without a queue group, each instance replies', async () => {
   const subject = `rp${++count}`
-  const group = ['one', 'two'].map((body) => nats.start(['reply', subject, body, '--queue', '', '--count', '1']))
+  const group = ['one', 'two'].map((body) =>
+    nats.start(['reply', subject, body, '--queue', '', '--count', '1']),
+  )
   await Promise.all(group.map((running) => running.waitFor('stderr', /Listening on "\w+"\n/)))
   const {stdout} = await nats(['req', subject, 'x', '--replies', '2', '-r'])
   expect(stdout.split('\n').sort()).toEqual(['', 'one', 'two'])
@@ -69,7 +84,9 @@ test('a message without a reply subject does not count', async () => {
   const {nc} = await connectTo(server.url)
   nc.publish(`${subject}.x`, 'noreply')
   await running.waitFor('stderr', /not answered: the message has no reply subject/)
-  // The server counts this message, too, and ends the subscription. The command then subscribes again.
+
+  // The server counts this message, too, and ends the subscription. The command then subscribes
+  // again.
   await expect.poll(() => ask(`${subject}.x`, 'asked').then(({body}) => body, String)).toBe('a')
   expect(await running.done).toMatchObject({stdout: 'noreply\nasked\n', code: 0})
 })
@@ -82,6 +99,7 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
     await running.waitFor('stderr', /Received/)
     running.kill(signal)
     expect((await answer).body).toBe('late')
+
     const {stdout, stderr, code} = await running.done
     expect([stdout, code]).toEqual(['x\n', 0])
     expect(withoutTimes(stderr)).toMatch(/":\nDraining...\nExiting\n$/)
@@ -91,15 +109,20 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
 test('reply ends quietly when the reader of stdout exits', async () => {
   const subject = `rp${++count}`
   const {stderr} = await (async () => {
-    const pipe = nats.startShell(`(nats reply ${subject} a 2>err.txt; echo "code $?" >&2) | head -1`, {
-      cwd: temporaryFolder(),
-      env: {NATS_URL: server.url},
-    })
+    const pipe = nats.startShell(
+      `(nats reply ${subject} a 2>err.txt; echo "code $?" >&2) | head -1`,
+      {
+        cwd: temporaryFolder(),
+        env: {NATS_URL: server.url},
+      },
+    )
+
     const {nc} = await connectTo(server.url)
     const asking = async (): Promise<void> => {
       await nc.request(subject, 'line', {timeout: 300}).catch(() => delay(50))
       if (!pipe.stderr().includes('code')) return asking()
     }
+
     await asking()
     return pipe.done
   })()
@@ -112,6 +135,7 @@ test('reply continues after a restart of the server', async () => {
   await running.waitFor('stderr', /Listening/)
   await shaky.restart()
   await running.waitFor('stderr', /Reconnected/)
+
   const {nc} = await connectTo(shaky.url)
   expect((await nc.request('again', '', {timeout: 5000})).string()).toBe('yes')
   expect((await running.done).code).toBe(0)
@@ -127,10 +151,12 @@ test('missing permissions to subscribe or to reply are reported', async () => {
   expect(denied.stderr).toContain('not permitted to subscribe to "no.way"')
   expect(denied.stderr).not.toContain('Listening')
   expect(denied.code).toBe(4)
+
   const running = nats.start(['reply', 'yes', 'x', '--count', '1', ...login])
   await running.waitFor('stderr', /Listening/)
   const caller = await connectTo(guarded.url, {user: 'all', pass: 'x'})
   await caller.publish({subject: 'yes', data: 'q', reply: '_INBOX.x'})
+
   const {stderr, code} = await running.done
   expect(stderr).toContain('not permitted to publish to "_INBOX.x"')
   expect(code).toBe(4)

@@ -8,9 +8,9 @@ const server = await startServer({jetstream: true, http: true})
 const {nats} = server
 
 /**
- * Starts responders. `echo` returns the request, `two` sends two replies, `apart` sends a second reply after 2 seconds,
- * `picky` replies only to `yes`, `parts` sends an empty reply before its last one, `silent` never replies, and `late`
- * replies after 5.5 seconds.
+ * Starts responders. `echo` returns the request, `two` sends two replies, `apart` sends a second
+ * reply after 2 seconds, `picky` replies only to `yes`, `parts` sends an empty reply before its
+ * last one, `silent` never replies, and `late` replies after 5.5 seconds.
  */
 beforeEach(async () => {
   const {nc} = await connectTo(server.url)
@@ -44,7 +44,8 @@ test('--inbox-prefix sets the prefix of the reply subject', async () => {
 })
 
 test('a reply cannot control the terminal', async () => {
-  const {stdout} = await nats.inTerminal(['req', 'echo', '\u001b[2J', '-H', 'A:\u001b]0;x\u0007']).done
+  const {stdout} = await nats.inTerminal(['req', 'echo', '\u001b[2J', '-H', 'A:\u001b]0;x\u0007'])
+    .done
   expect(stdout).not.toMatch(/\u001b\[2J|\u0007/)
   expect(stdout).toContain('␛[2J')
   expect(stdout).toContain('A: ␛]0;x␇')
@@ -57,6 +58,7 @@ test('--json prints the round trip time of each reply in nanoseconds', async () 
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
+
   expect(one).toEqual({
     subject: expect.stringMatching(/^_INBOX\./),
     data: 'one',
@@ -71,14 +73,18 @@ test('--json prints the round trip time of each reply in nanoseconds', async () 
 })
 
 test('--reply-timeout ends the wait for further replies', async () => {
-  const {stdout, code} = await nats('req apart x --replies 0 --raw --reply-timeout 20ms --timeout 1h')
+  const {stdout, code} = await nats(
+    'req apart x --replies 0 --raw --reply-timeout 20ms --timeout 1h',
+  )
   expect([stdout, code]).toEqual(['one\n', 0])
 })
 
 test('fewer replies than requested are a partial success, 300 ms after the last one', async () => {
   const {stdout, stderr, code} = await nats('req apart x --replies 2 --raw --timeout 1h')
   expect([stdout, code]).toEqual(['one\n', 9])
-  expect(stderr).toContain('only 1 of 2 replies came on "apart" within 1h0m0s, or 300ms after the last\n')
+  expect(stderr).toContain(
+    'only 1 of 2 replies came on "apart" within 1h0m0s, or 300ms after the last\n',
+  )
   expect((await nats('req apart x --replies 2 -r --reply-timeout 30s')).stdout).toBe('one\ntwo\n')
 })
 
@@ -92,7 +98,9 @@ test('a reply can take more than 5 seconds', async () => {
 })
 
 test('a line of stdin without a reply does not affect the others', async () => {
-  const {stdout, stderr, code} = await nats('req picky --send-on newline --timeout 1s -r', {stdin: 'yes\nno\nyes\n'})
+  const {stdout, stderr, code} = await nats('req picky --send-on newline --timeout 1s -r', {
+    stdin: 'yes\nno\nyes\n',
+  })
   expect([stdout, code]).toEqual(['yes\nyes\n', 9])
   expect(withoutTimes(stderr)).toMatch(
     /^no reply on "picky" within 1s\nnats: error: 1 of 3 requests not answered, or not in full\n/,
@@ -121,6 +129,7 @@ test('a missing permission to send the request or to receive replies is reported
   expect(publishing.stderr).toContain('not permitted to publish to "no.way"')
   expect(publishing.stderr.match(/ermi/g)!.length).toBe(2)
   expect(publishing.code).toBe(4)
+
   const receiving = await nats(['req', 'other', 'x', ...args, '--inbox-prefix', 'closed.inbox'])
   expect(receiving.stderr).toContain('not permitted to subscribe to "closed.inbox.')
   expect(receiving.code).toBe(4)
@@ -139,10 +148,12 @@ test('a reply can come after the server was restarted', async () => {
   const requests: Msg[] = []
   nc.subscribe('slow', {callback: (_, msg) => void requests.push(msg)})
   await nc.flush()
+
   const running = shaky.nats.start('req slow x --timeout 1m')
   await until(() => requests.length > 0)
   await shaky.restart()
   await running.waitFor('stderr', /Reconnected/)
+
   await until(() =>
     nc.flush().then(
       () => true,
@@ -150,6 +161,7 @@ test('a reply can come after the server was restarted', async () => {
     ),
   )
   requests[0]!.respond('still here')
+
   const {stdout, code} = await running.done
   expect([stdout, code]).toEqual(['still here\n', 0])
 })
@@ -162,6 +174,7 @@ test('a reply can have the subject of a message in a stream', async () => {
     config: {name: 'C', durable_name: 'C', ack_policy: 'explicit'},
   })
   await client.store([{subject: 'next.one', body: 'stored', headers: {A: '1'}}])
+
   const {stdout, code} = await nats(['req', '$JS.API.CONSUMER.MSG.NEXT.NEXT.C', '', '--json'])
   expect(code).toBe(0)
   expect(JSON.parse(stdout)).toMatchObject({
@@ -182,6 +195,7 @@ test('a late reply to an earlier request is ignored', async () => {
     },
   })
   await nc.flush()
+
   const {stdout, code} = await nats('req tardy {{Count}} --count 2 --timeout 2s -r')
   expect([stdout, code]).toEqual(['2\n', 9])
 })
@@ -193,11 +207,25 @@ test('a request that timed out does not receive a later message of a consumer', 
     stream_name: 'ENDED',
     config: {name: 'C', durable_name: 'C', ack_policy: 'explicit'},
   })
-  const words = ['req', '$JS.API.CONSUMER.MSG.NEXT.ENDED.C', '', '--count', '2', '--timeout', '4s', '-r']
+
+  const words = [
+    'req',
+    '$JS.API.CONSUMER.MSG.NEXT.ENDED.C',
+    '',
+    '--count',
+    '2',
+    '--timeout',
+    '4s',
+    '-r',
+  ]
+
   const running = nats.start(words)
   await running.waitFor('stderr', /no reply on/)
-  await until(async () => /_INBOX\.\w+\.2"/.test(await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()))
+  await until(async () =>
+    /_INBOX\.\w+\.2"/.test(await (await fetch(`${server.httpUrl}/subsz?subs=1`)).text()),
+  )
   await client.store([{subject: 'ended.x', body: 'once'}])
+
   const {stdout, code} = await running.done
   expect([stdout, code]).toEqual(['once\n', 9])
 })

@@ -25,7 +25,10 @@ test('rtt reports a server that does not respond, with exit code 9', async () =>
   expect(stdout).toMatch(new RegExp(`   ${server.url}: ${TIME}`))
   expect(stdout).toContain(`${nobody}:\n\n   ${nobody}: failed\n`)
   expect(stderr).toMatch(
-    new RegExp(`^\\d\\d:\\d\\d:\\d\\d Failed to compute rtt for ${nobody}: .*connection refused$`, 'm'),
+    new RegExp(
+      `^\\d\\d:\\d\\d:\\d\\d Failed to compute rtt for ${nobody}: .*connection refused$`,
+      'm',
+    ),
   )
   expect(stderr).toContain('nats: error: 1 of 2 servers did not respond\n')
   expect(code).toBe(9)
@@ -34,7 +37,12 @@ test('rtt reports a server that does not respond, with exit code 9', async () =>
 test('rtt --json contains errors, with exit code 5', async () => {
   const {stdout, stderr, code} = await nats(['rtt', '-s', nobody, '--json'])
   expect(JSON.parse(stdout)).toEqual([
-    {url: nobody, results: [{time: expect.any(String), address: nobody, error: expect.stringContaining('refused')}]},
+    {
+      url: nobody,
+      results: [
+        {time: expect.any(String), address: nobody, error: expect.stringContaining('refused')},
+      ],
+    },
   ])
   expect(stderr).toContain(`cannot connect to ${nobody}: connection refused`)
   expect(code).toBe(5)
@@ -63,15 +71,21 @@ test('rtt --timeout limits the wait for a server that hangs', async () => {
   } finally {
     stuck.thaw()
   }
+
   const running = stuck.nats.start('rtt 1000000 --timeout 500ms')
   await until(async () => {
-    const {connections} = (await (await fetch(`${stuck.httpUrl}/connz`)).json()) as {connections: {lang?: string}[]}
+    const {connections} = (await (await fetch(`${stuck.httpUrl}/connz`)).json()) as {
+      connections: {lang?: string}[]
+    }
     return connections.some(({lang}) => lang)
   })
   await stuck.freeze()
+
   try {
     const {stderr, code} = await running.done
-    expect(stderr).toMatch(/no answer from the server within 500ms|did not answer the login within 500ms/)
+    expect(stderr).toMatch(
+      /no answer from the server within 500ms|did not answer the login within 500ms/,
+    )
     expect(code).toBe(6)
   } finally {
     stuck.thaw()

@@ -9,13 +9,16 @@ const {api, createStream} = await connectTo(url)
 async function removeAfter(change: () => Promise<unknown>, flags = '') {
   for (const name of ['T1', 'T2', 'T3']) await replace(name)
   const running = nats.inTerminal(`stream rm T* ${flags}`, {env: {NATS_URL: url}})
-  await running.waitFor('stdout', (text) => text.includes('Really delete 3 streams with 0 messages (0 B)?'))
+  await running.waitFor('stdout', (text) =>
+    text.includes('Really delete 3 streams with 0 messages (0 B)?'),
+  )
   await change()
   running.write('y\r')
   return running.done
 }
 
-const publish = (name: string) => nats(['publish', '--jetstream', `${name.toLowerCase()}.a`, 'text'])
+const publish = (name: string) =>
+  nats(['publish', '--jetstream', `${name.toLowerCase()}.a`, 'text'])
 
 async function replace(name: string) {
   await nats(['stream', 'rm', name, '--force'])
@@ -67,25 +70,46 @@ test('has the exit code of the failure if nothing was deleted', async () => {
 
 // Other clients can change a stream while the command waits for an answer.
 test.each([
-  ['stream rm ONE', 'Really delete Stream ONE', () => replace('ONE'), 'was deleted and created again'],
+  [
+    'stream rm ONE',
+    'Really delete Stream ONE',
+    () => replace('ONE'),
+    'was deleted and created again',
+  ],
   ['stream rm ONE', 'Really delete Stream ONE', () => publish('ONE'), 'received messages'],
   ['stream purge ONE', 'Really purge 0 messages', () => publish('ONE'), 'received messages'],
   ['kv del ONE', 'Delete bucket ONE', () => replace('KV_ONE'), 'was deleted and created again'],
-  ['object del ONE', 'Delete bucket ONE', () => replace('OBJ_ONE'), 'was deleted and created again'],
-  ['consumer rm USED C', 'Really delete Consumer USED > C', replaceConsumer, 'was deleted and created again'],
+  [
+    'object del ONE',
+    'Delete bucket ONE',
+    () => replace('OBJ_ONE'),
+    'was deleted and created again',
+  ],
+  [
+    'consumer rm USED C',
+    'Really delete Consumer USED > C',
+    replaceConsumer,
+    'was deleted and created again',
+  ],
   [
     'stream edit USED --max-age 1h',
     'Really edit Stream USED',
     () => nats('stream edit USED --max-msgs 9 -f'),
     'was changed',
   ],
-])('%s changes nothing if its question "%s?" is outdated', async (line, question, change, reason) => {
-  for (const name of ['ONE', 'KV_ONE', 'OBJ_ONE']) await replace(name)
-  await nats('stream add USED --subjects used --defaults')
-  await replaceConsumer()
-  const running = nats.inTerminal(line, {env: {NATS_URL: url}})
-  await running.waitFor('stdout', (text) => text.includes(question))
-  await change()
-  running.write('y\r')
-  expect(await running.done).toMatchObject({stdout: expect.stringContaining(`it ${reason} meanwhile`), code: 8})
-})
+])(
+  '%s changes nothing if its question "%s?" is outdated',
+  async (line, question, change, reason) => {
+    for (const name of ['ONE', 'KV_ONE', 'OBJ_ONE']) await replace(name)
+    await nats('stream add USED --subjects used --defaults')
+    await replaceConsumer()
+    const running = nats.inTerminal(line, {env: {NATS_URL: url}})
+    await running.waitFor('stdout', (text) => text.includes(question))
+    await change()
+    running.write('y\r')
+    expect(await running.done).toMatchObject({
+      stdout: expect.stringContaining(`it ${reason} meanwhile`),
+      code: 8,
+    })
+  },
+)

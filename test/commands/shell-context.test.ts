@@ -39,7 +39,11 @@ const WAYS = [
 ]
 
 describe('the server of a shell', () => {
-  /** Runs lines in a running shell. @returns the output of each */
+  /**
+   * Runs lines in a running shell.
+   *
+   * @returns the output of each
+   */
   async function outputsOf(shell: Running, lines: string[]): Promise<string[]> {
     const outputs: string[] = []
     for (const line of lines) {
@@ -50,7 +54,9 @@ describe('the server of a shell', () => {
     }
     return outputs
   }
-  const startShell = (words = '') => unconnected.startShell(`exec nats shell ${words}`, {home, stdin: ''})
+
+  const startShell = (words = '') =>
+    unconnected.startShell(`exec nats shell ${words}`, {home, stdin: ''})
   const all = (output: string) => WAYS.map(() => `${output}\n`)
 
   test('stays when other processes select another context, or remove the one in use', async () => {
@@ -68,7 +74,9 @@ describe('the server of a shell', () => {
     expect(await outputsOf(shell, ['stream ls --names'])).toEqual(['ON_HERE\n'])
     await run(`context add here --server ${there.url}`)
     expect(await outputsOf(shell, WAYS)).toEqual(all('ON_HERE'))
-    expect(shell.stderr()).toContain('context "here" was changed; to apply that to this shell, type `use here`')
+    expect(shell.stderr()).toContain(
+      'context "here" was changed; to apply that to this shell, type `use here`',
+    )
     expect(await outputsOf(shell, ['use here', 'stream ls --names'])).toEqual(['', 'ON_THERE\n'])
     expect((await shell.whole()).code).toBe(0)
   })
@@ -77,11 +85,17 @@ describe('the server of a shell', () => {
     const shell = startShell()
     await outputsOf(shell, ['context select there'])
     expect(await outputsOf(shell, ['stream ls --names'])).toEqual(['ON_HERE\n'])
-    expect(shell.stderr()).toContain('"there" is selected now, but not in this shell: to use it, type `use there`')
+    expect(shell.stderr()).toContain(
+      '"there" is selected now, but not in this shell: to use it, type `use there`',
+    )
     expect(shell.stderr()).not.toContain('NATS_CONTEXT')
-    // A separate process only finds NATS_CONTEXT in its environment, and not the shell that has set it.
+
+    // A separate process only finds NATS_CONTEXT in its environment, and not the shell that has set
+    // it.
     await outputsOf(shell, ['!nats context select there'])
-    expect(shell.stderr()).toContain('NATS_CONTEXT takes precedence over the selected context: commands use "here"')
+    expect(shell.stderr()).toContain(
+      'NATS_CONTEXT takes precedence over the selected context: commands use "here"',
+    )
     expect((await shell.whole()).code).toBe(0)
   })
 
@@ -94,16 +108,25 @@ describe('the server of a shell', () => {
   })
 
   test('changes for a line with --context, and after `use`, which drops the previous server and user', async () => {
-    const explicit = WAYS.slice(0, 2).map((way) => way.replace('--names', '--names --context there'))
+    const explicit = WAYS.slice(0, 2).map((way) =>
+      way.replace('--names', '--names --context there'),
+    )
     const shell = startShell()
     expect(await outputsOf(shell, explicit)).toEqual(['ON_THERE\n', 'ON_THERE\n'])
     expect(await outputsOf(shell, ['stream ls --names'])).toEqual(['ON_HERE\n'])
     expect((await shell.whole()).code).toBe(0)
 
     const env = {NATS_URL: here.url, NATS_USER: 'token'}
-    const given = unconnected.startShell(`exec nats shell --timeout 9s --user other`, {home, env, stdin: ''})
+    const given = unconnected.startShell(`exec nats shell --timeout 9s --user other`, {
+      home,
+      env,
+      stdin: '',
+    })
     expect(await outputsOf(given, ['stream ls --names'])).toEqual(['ON_HERE\n'])
-    expect(await outputsOf(given, ['use there', 'set'])).toEqual(['', '--timeout 9s\n--context there\n'])
+    expect(await outputsOf(given, ['use there', 'set'])).toEqual([
+      '',
+      '--timeout 9s\n--context there\n',
+    ])
     expect(await outputsOf(given, WAYS)).toEqual(all('ON_THERE'))
     expect((await given.whole()).code).toBe(0)
   })
@@ -111,13 +134,17 @@ describe('the server of a shell', () => {
   test('keeps settings that have no variable, also for programs', async () => {
     const shell = startShell('--js-domain nowhere --keep-going')
     expect(await outputsOf(shell, WAYS.slice(0, 5))).toEqual(['', '', '', '', ''])
-    expect(await outputsOf(shell, ['unset js-domain', 'stream ls --names'])).toEqual(['', 'ON_HERE\n'])
+    expect(await outputsOf(shell, ['unset js-domain', 'stream ls --names'])).toEqual([
+      '',
+      'ON_HERE\n',
+    ])
     expect((await shell.whole()).code).toBe(9)
   })
 })
 
 describe('a script with --keep-going', () => {
-  const runScript = (line: string) => unconnected('shell --keep-going', {home, stdin: `${line}\nstream ls --names\n`})
+  const runScript = (line: string) =>
+    unconnected('shell --keep-going', {home, stdin: `${line}\nstream ls --names\n`})
 
   test.each([
     'use nope',
@@ -163,7 +190,10 @@ test('the prompt shows where commands go', async () => {
   await type('\u0003', /here> $/)
   await type('\r', /"there" is selected now, but not in this shell[\s\S]*here> $/)
   await run('context rm here -f')
-  await type('stream ls --names\r', /ON_HERE\r?\n[\s\S]*"here" was removed; this shell continues[\s\S]*here> $/)
+  await type(
+    'stream ls --names\r',
+    /ON_HERE\r?\n[\s\S]*"here" was removed; this shell continues[\s\S]*here> $/,
+  )
   await type('stream ls --names\r', /ON_HERE[\s\S]*here> $/)
   await type(`set --server ${there.url}\r`, new RegExp(`127.0.0.1:${there.port}> $`))
   await type('stream info ON_\t', /ON_THERE $/)

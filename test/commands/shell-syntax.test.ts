@@ -12,7 +12,8 @@ beforeEach(() => {
   vi.stubEnv('HOME', '/home/ann')
 })
 
-const isCommand = (name: string) => ['nats', 'kv', 'pub', 'sub', 'stream', 'rtt', 'use'].includes(name)
+const isCommand = (name: string) =>
+  ['nats', 'kv', 'pub', 'sub', 'stream', 'rtt', 'use'].includes(name)
 const parse = (line: string) => parseLine(line, isCommand)
 const wordsOf = (line: string) => {
   const parsed = parse(line)
@@ -50,7 +51,9 @@ test.each([
   ['kv put C a <<E\nrtt; x\nE', 'nats kv put C a <<E\nrtt; x\nE'],
   ['!ls $MISSING', 'ls $MISSING'],
   ['!case a in b) rtt ;; esac', 'case a in b) rtt ;; esac'],
-])('passes %j to a shell', (line, script) => expect((wordsOf(line) as string).replace(/ +/g, ' ').trim()).toBe(script))
+])('passes %j to a shell', (line, script) =>
+  expect((wordsOf(line) as string).replace(/ +/g, ' ').trim()).toBe(script),
+)
 
 test.each([
   ['pub a $MISSING', 'the variable MISSING is not set'],
@@ -82,8 +85,15 @@ test('joins lines until a command is complete', () => {
     const reader = new CommandReader()
     return [...lines.map((line) => reader.add(line)), reader.take()]
   }
+
   expect(read('rtt', 'a \\', 'b', '')).toEqual(['rtt', undefined, 'a \\\nb', '', undefined])
-  expect(read("pub a '{", '"b": 1 #', "}'")).toEqual([undefined, undefined, `pub a '{\n"b": 1 #\n}'`, undefined])
+  expect(read("pub a '{", '"b": 1 #', "}'")).toEqual([
+    undefined,
+    undefined,
+    `pub a '{\n"b": 1 #\n}'`,
+    undefined,
+  ])
+
   expect(read('!cat <<-E', 'E x', '\tE', 'rtt')).toEqual([
     undefined,
     undefined,
@@ -91,12 +101,14 @@ test('joins lines until a command is complete', () => {
     'rtt',
     undefined,
   ])
+
   expect(read('!echo $((1 << 2))', '!case a in a) ;; esac', 'x')).toEqual([
     '!echo $((1 << 2))',
     '!case a in a) ;; esac',
     'x',
     undefined,
   ])
+
   expect(read('rtt &&', '', '# x', 'rtt', 'pub "')).toEqual([
     undefined,
     undefined,
@@ -122,10 +134,15 @@ test.each([
   ['rtt; kv g', ['kv'], 'g'],
   ['rtt && ', [], ''],
   ['', [], ''],
-])('completes the last command of %j', (line, words, last) => expect(wordsBefore(line)).toEqual({words, last}))
+])('completes the last command of %j', (line, words, last) =>
+  expect(wordsBefore(line)).toEqual({words, last}),
+)
 
 describe('compared with bash', () => {
-  /** Separators, and parts of words that mean the same in this shell and in bash without file patterns. */
+  /**
+   * Separators, and parts of words that mean the same in this shell and in bash without file
+   * patterns.
+   */
   const PARTS = [
     'a',
     'B7',
@@ -199,15 +216,20 @@ describe('compared with bash', () => {
       seed = (seed * 48271) % 2147483647
       return seed % below
     }
+
     const lines = Array.from({length: 5000}, () => {
       const parts = Array.from({length: 1 + random(9)}, () => PARTS[random(PARTS.length)])
       return `kv ${parts.join('')}`
     })
-    // This shell refuses the other lines, for example those with the variable KV2, which is not set.
+
+    // This shell refuses the other lines, for example those with the variable KV2, which is not
+    // set.
     const readable = lines.flatMap((line) => {
       try {
         const parsed = parse(line)
-        const isRun = parsed.kind === 'steps' && parsed.steps.every(({words: [name]}) => name === 'kv' || name === 'x')
+        const isRun =
+          parsed.kind === 'steps' &&
+          parsed.steps.every(({words: [name]}) => name === 'kv' || name === 'x')
         return isRun ? [{line, steps: parsed.steps}] : []
       } catch {
         return []
@@ -220,17 +242,21 @@ describe('compared with bash', () => {
       kv() { for word; do printf '%s\\0' "$word"; done; printf '\\1\\0'; }
       x() { kv "$@"; }
       while IFS= read -r -d '' line; do eval "$line"; printf '\\2\\0'; done`
+
     const {stdout} = spawnSync('bash', ['-c', script], {
       input: readable.map(({line}) => `${line}\0`).join(''),
       encoding: 'utf8',
       maxBuffer: 2 ** 28,
     })
+
     const seen = stdout.split('\u0002\0').slice(0, -1)
     expect(seen).toHaveLength(readable.length)
     const differing = readable.flatMap(({line, steps}, i) => {
       // All commands succeed, so bash skips those after `||`.
       const runs = steps.filter(({after}) => after !== '||')
-      const expected = runs.map(({words}) => `${[...words.slice(1), '\u0001'].join('\0')}\0`).join('')
+      const expected = runs
+        .map(({words}) => `${[...words.slice(1), '\u0001'].join('\0')}\0`)
+        .join('')
       return seen[i] === expected ? [] : [{line, bash: seen[i], here: expected}]
     })
     expect(differing).toEqual([])

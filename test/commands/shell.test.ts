@@ -16,12 +16,16 @@ beforeAll(async () => {
 })
 
 describe('a script', () => {
-  const script = (stdin: string, words = '', env = {}) => server.nats(`shell ${words}`, {stdin, env, timeout: 20_000})
+  const script = (stdin: string, words = '', env = {}) =>
+    server.nats(`shell ${words}`, {stdin, env, timeout: 20_000})
 
   test('runs the lines of stdin over one connection, and prints only results', async () => {
     const lines = Array.from({length: 50}, (_, i) => `kv put CONFIG k${i} v${i}`)
     const before = await connections()
-    const {stdout, stderr, code} = await script(['# values', '', ...lines, 'nats kv get CONFIG k7 --raw'].join('\r\n'))
+    const {stdout, stderr, code} = await script(
+      ['# values', '', ...lines, 'nats kv get CONFIG k7 --raw'].join('\r\n'),
+    )
+
     expect({stdout, stderr, code}).toEqual({
       stderr: '',
       code: 0,
@@ -31,11 +35,17 @@ describe('a script', () => {
   })
 
   const connections = async () =>
-    ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {total_connections: number}).total_connections
+    ((await (await fetch(`${server.httpUrl}/varz`)).json()) as {total_connections: number})
+      .total_connections
 
   test('stops at the first failure, with its line and exit code', async () => {
-    const {stdout, stderr, code} = await script('rtt --json\nkv get CONFIG nope\nkv put CONFIG later x\n')
-    expect({stderr, code}).toEqual({stderr: expect.stringContaining('line 2 ended with exit code 3'), code: 3})
+    const {stdout, stderr, code} = await script(
+      'rtt --json\nkv get CONFIG nope\nkv put CONFIG later x\n',
+    )
+    expect({stderr, code}).toEqual({
+      stderr: expect.stringContaining('line 2 ended with exit code 3'),
+      code: 3,
+    })
     expect(stdout).not.toMatch(/x\n$/)
   })
 
@@ -83,10 +93,18 @@ describe('a script', () => {
     const home = temporaryFolder()
     const other = await startServer()
     await server.nats(['context', 'add', 'other', '--server', other.url], {home})
-    const run = (stdin: string, words = 'shell') => server.nats(words, {stdin, home, env: {NATS_URL: undefined}})
-    expect(await run('use other\nrtt\n')).toMatchObject({stdout: expect.stringContaining(other.url), code: 0})
+    const run = (stdin: string, words = 'shell') =>
+      server.nats(words, {stdin, home, env: {NATS_URL: undefined}})
+    expect(await run('use other\nrtt\n')).toMatchObject({
+      stdout: expect.stringContaining(other.url),
+      code: 0,
+    })
     expect((await run('use other\nrtt\n', 'shell --no-context')).stdout).toContain(other.url)
-    expect(await run('use nope\n')).toMatchObject({code: 3, stderr: expect.stringContaining('context not found')})
+    expect(await run('use nope\n')).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('context not found'),
+    })
+
     expect(await run('set --timeout 3s --password=s3cret\nset\nset --count 3\n')).toMatchObject({
       stdout: '--timeout 3s\n--password ***\n',
       code: 2,
@@ -100,19 +118,29 @@ describe('a line of a script', () => {
     const {stdout, stderr, code} = await server.nats('shell', {stdin: lines.join('\n')})
     return {stdout, stderr, code}
   }
+
   const stored = async (key: string) => (await server.nats(`kv get CONFIG ${key} --raw`)).stdout
 
   test('can have several commands, which can depend on the success or failure of the previous one', async () => {
     const get = (key: string) => `kv get CONFIG ${key} --raw`
-    expect(await run(`${get('theme')}; ${get('theme')} # twice`)).toEqual({stdout: 'darkdark', stderr: '', code: 0})
+    expect(await run(`${get('theme')}; ${get('theme')} # twice`)).toEqual({
+      stdout: 'darkdark',
+      stderr: '',
+      code: 0,
+    })
     expect(await run(`${get('theme')} && ${get('theme')} || ${get('theme')}`)).toMatchObject({
       stdout: 'darkdark',
       code: 0,
     })
-    expect(await run(`${get('no')} && ${get('theme')} || ${get('theme')}`)).toMatchObject({stdout: 'dark', code: 0})
+    expect(await run(`${get('no')} && ${get('theme')} || ${get('theme')}`)).toMatchObject({
+      stdout: 'dark',
+      code: 0,
+    })
     expect(await run(`use nope || ${get('theme')}`)).toMatchObject({stdout: 'dark', code: 0})
     expect(await run(`${get('no')}; ${get('theme')}`)).toMatchObject({stdout: '', code: 3})
-    expect((await server.nats('shell --keep-going', {stdin: `${get('no')}; ${get('theme')}`})).stdout).toBe('dark')
+    expect(
+      (await server.nats('shell --keep-going', {stdin: `${get('no')}; ${get('theme')}`})).stdout,
+    ).toBe('dark')
   })
 
   test('can have piped input, here-documents and values of several lines, which are stored completely', async () => {
@@ -128,6 +156,7 @@ describe('a line of a script', () => {
       '  continued yes',
     ]
     expect(await run(...lines)).toMatchObject({stderr: '', code: 0})
+
     expect(await Promise.all(['piped', 'document', 'quoted', 'continued'].map(stored))).toEqual([
       'piped\n',
       'stream rm X; "\n',
@@ -151,10 +180,21 @@ describe('a line of a script', () => {
   })
 
   test('publishes to the exact subject in it, or is refused', async () => {
-    const {stdout} = await run('kv put CONFIG a 1 > /dev/null', 'pub $KV.CONFIG.a new', 'kv get CONFIG a --raw')
+    const {stdout} = await run(
+      'kv put CONFIG a 1 > /dev/null',
+      'pub $KV.CONFIG.a new',
+      'kv get CONFIG a --raw',
+    )
     expect(stdout).toBe('new')
-    const {stderr, code} = await server.nats('shell', {stdin: 'pub $KV.CONFIG.a x', env: {KV: 'other'}})
-    expect({stderr, code}).toEqual({stderr: expect.stringContaining("write '$KV' for the name"), code: 2})
+
+    const {stderr, code} = await server.nats('shell', {
+      stdin: 'pub $KV.CONFIG.a x',
+      env: {KV: 'other'},
+    })
+    expect({stderr, code}).toEqual({
+      stderr: expect.stringContaining("write '$KV' for the name"),
+      code: 2,
+    })
   })
 
   test('prints JSON between `set --json` and `unset json`', async () => {
@@ -163,7 +203,9 @@ describe('a line of a script', () => {
       stderr: '',
       code: 0,
     })
-    expect((await server.nats('shell --json', {stdin: 'kv ls --names | tr -d " "'})).stdout).toBe('[\n"CONFIG"\n]\n')
+    expect((await server.nats('shell --json', {stdin: 'kv ls --names | tr -d " "'})).stdout).toBe(
+      '[\n"CONFIG"\n]\n',
+    )
   })
 
   test('ends the script with the exit code after `exit`', async () => {
@@ -183,6 +225,7 @@ describe('secrets', () => {
       `shell -f list --token ${secret}`,
       '!printf "$NATS_PASSWORD"',
     ]
+
     const {stdout, stderr, code} = await server.nats('shell', {stdin: lines.join('\n'), cwd})
     expect({stderr, code}).toEqual({stderr: '', code: 0})
     expect(stdout.match(/ps -eo args/g)!.length).toBeGreaterThan(2)
@@ -238,6 +281,7 @@ describe('secrets', () => {
       'latency --server-b ',
       '!url=',
     ]
+
     const logins = ['SECRET', 'me:SECRET', 'me:SE,CRET', 'me:SE CRET', 'me:SE/C@RET']
     const addresses = ['', 'nats://', 'other,', 'other, tls://'].flatMap((start) =>
       logins.map((login) => `'${start}${login}@host'`),
@@ -288,7 +332,9 @@ describe('a line that can be read in two ways', () => {
     'kv ls # all buckets',
     'pub a x --count 1;rtt',
     'pub a x 2>/dev/null',
-  ])('is not one like %s', async (line) => expect((await server.nats('shell', {stdin: line})).code).toBe(0))
+  ])('is not one like %s', async (line) =>
+    expect((await server.nats('shell', {stdin: line})).code).toBe(0),
+  )
 })
 
 describe('signals', () => {
@@ -309,26 +355,37 @@ describe('signals', () => {
     expect((await shell.done).code).toBe(130)
   })
 
-  test.each(['browse', '!nats browse'])('SIGTERM reaches %s, which restores the terminal', async (line) => {
-    const shell = server.nats.shellInTerminal('echo PID $$; exec nats shell', {timeout: 60_000})
-    await shell.waitFor('stdout', /> /)
-    shell.write(`${line}\r`)
-    await shell.waitFor('stdout', /Buckets/)
-    process.kill(Number(/PID (\d+)/.exec(shell.stdout())![1]), 'SIGTERM')
-    const {stdout, code} = await shell.done
-    expect({code, isRestored: stdout.lastIndexOf(LEAVE) > stdout.lastIndexOf(ENTER)}).toEqual({
-      code: 143,
-      isRestored: true,
-    })
-  })
-  const [ENTER, LEAVE] = ['\u001b[?1049h', '\u001b[?1049l']
+  test.each(['browse', '!nats browse'])(
+    'SIGTERM reaches %s, which restores the terminal',
+    async (line) => {
+      const shell = server.nats.shellInTerminal('echo PID $$; exec nats shell', {timeout: 60_000})
+      await shell.waitFor('stdout', /> /)
+      shell.write(`${line}\r`)
+      await shell.waitFor('stdout', /Buckets/)
+      process.kill(Number(/PID (\d+)/.exec(shell.stdout())![1]), 'SIGTERM')
+
+      const {stdout, code} = await shell.done
+      expect({code, isRestored: stdout.lastIndexOf(LEAVE) > stdout.lastIndexOf(ENTER)}).toEqual({
+        code: 143,
+        isRestored: true,
+      })
+    },
+  )
+
+  const ENTER = '\u001b[?1049h'
+  const LEAVE = '\u001b[?1049l'
 })
 
 describe('in a terminal', () => {
   test('completes words, keeps a history, interrupts commands, and exits', async () => {
     const home = temporaryFolder()
     await server.nats(['context', 'add', 'prod', '--server', server.url, '--select'], {home})
-    const shell = server.nats.inTerminal('shell', {home, env: {NATS_URL: undefined}, timeout: 60_000})
+    const shell = server.nats.inTerminal('shell', {
+      home,
+      env: {NATS_URL: undefined},
+      timeout: 60_000,
+    })
+
     const type = typist(shell)
     await type('', /help shows them, exit or Ctrl\+D ends[\s\S]*prod> $/)
     await type('kv get CONF\t', /CONFIG $/)
@@ -338,12 +395,16 @@ describe('in a terminal', () => {
     await type('kv put CONFIG theme light\r', /light[\s\S]*prod> $/)
     await type('context add x --server nats://a --password hidden\r', /prod> $/)
     await type('\u0012', /History/)
+
     // The prompt ignores Enter until it shows the result of the search.
     await type('get', /History get\s+\S+ kv get CONFIG theme/)
     await type('\r', /prod> kv get CONFIG theme --raw/)
     await type('\r', /light[\s\S]*prod> $/)
     await type('\u001b[A', /theme --raw$/)
-    await type('\u0003history\r', /kv put CONFIG theme light\r?\nkv get CONFIG theme --raw\r?\n[\s\S]*prod> $/)
+    await type(
+      '\u0003history\r',
+      /kv put CONFIG theme light\r?\nkv get CONFIG theme --raw\r?\n[\s\S]*prod> $/,
+    )
     await type('?\r', /Commands of this shell[\s\S]*use NAME[\s\S]*!COMMAND[\s\S]*prod> $/)
     await type("kv put CONFIG theme '\r", /> $/)
     await type('two\r', /> $/)
@@ -378,12 +439,16 @@ describe('in a terminal', () => {
     const shell = server.nats.inTerminal('shell', {timeout: 60_000})
     const type = typist(shell)
     await type('', /> $/)
-    await type("kv put CONFIG pasted '{\r  1\r}'\rkv get CONFIG pasted --raw\r", /\{\r?\n {2}1\r?\n\}[\s\S]*\d> $/)
+    await type(
+      "kv put CONFIG pasted '{\r  1\r}'\rkv get CONFIG pasted --raw\r",
+      /\{\r?\n {2}1\r?\n\}[\s\S]*\d> $/,
+    )
     await type('clear\r', /> $/)
     await type('kv get CONFIG one --raw\r', /> $/)
     await type('kv get CONFIG full --raw\r', /> $/)
     await type('exit\r', /exit/)
     await shell.done
+
     const screen = (await screenAfter(shell.stdout())).trimEnd().split('\n')
     expect(screen.map((line) => line.replace(/^127.0.0.1:\d+/, '').trimEnd())).toEqual([
       '> kv get CONFIG one --raw',
@@ -415,16 +480,25 @@ test('a command in a script has the same exit code as on its own after the serve
   await shell.waitFor('stdout', /END/)
   await other.stop()
   shell.write('pub a b\n')
-  expect(await shell.whole()).toMatchObject({code: 5, stderr: expect.stringContaining('connection refused')})
+  expect(await shell.whole()).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining('connection refused'),
+  })
 })
 
 test('memory does not grow with the number of commands', async () => {
   // The input stays open, so that the shell still runs when its memory is measured.
-  const running = server.nats.start('shell', {stdin: 'kv get CONFIG theme --raw\n'.repeat(3000), alone: true})
+  const running = server.nats.start('shell', {
+    stdin: 'kv get CONFIG theme --raw\n'.repeat(3000),
+    alone: true,
+  })
   const memory = () =>
-    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${running.child.pid}/status`, 'utf8'))![1]) / 1024
-  const printed = (commands: number) => running.waitFor('stdout', ({length}) => length >= commands * 'dark'.length)
+    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${running.child.pid}/status`, 'utf8'))![1]) /
+    1024
+  const printed = (commands: number) =>
+    running.waitFor('stdout', ({length}) => length >= commands * 'dark'.length)
   await printed(1000)
+
   const early = memory()
   await printed(3000)
   expect(memory()).toBeLessThan(early + 40)

@@ -17,8 +17,14 @@ type Info = {
 }
 const info = (name: string): Promise<Info> => client.api(`CONSUMER.INFO.WORK.${name}`)
 
-/** Creates a consumer, and returns the flags that select it. Push consumers deliver to `to.NAME`. */
-async function consumer(name: string, kind: 'pull' | 'push', config: object = {}): Promise<string[]> {
+/**
+ * Creates a consumer, and returns the flags that select it. Push consumers deliver to `to.NAME`.
+ */
+async function consumer(
+  name: string,
+  kind: 'pull' | 'push',
+  config: object = {},
+): Promise<string[]> {
   const push = kind === 'push' ? {deliver_subject: `to.${name}`} : {}
   const all = {durable_name: name, ack_policy: 'explicit', ack_wait: 60e9, ...push, ...config}
   await client.api(`CONSUMER.DURABLE.CREATE.WORK.${name}`, {stream_name: 'WORK', config: all})
@@ -33,7 +39,10 @@ describe.each(['pull', 'push'] as const)('a durable %s consumer', (kind) => {
     await nats(['sub', ...args, '--count', '1', '--no-ack'])
     const running = nats.start(['sub', ...args, '--ack'])
     await running.waitFor('stdout', /seq: 10 \/ pending: 0/)
-    await running.waitFor('stdout', /seq: 1 \/ pending: \d+ \/ subject: work.a \/ time: [-\d: ]+ \/ tries: 2\n0\n/)
+    await running.waitFor(
+      'stdout',
+      /seq: 1 \/ pending: \d+ \/ subject: work.a \/ time: [-\d: ]+ \/ tries: 2\n0\n/,
+    )
     await until(async () => (await info(named('live'))).num_ack_pending === 0)
     running.kill('SIGINT')
     expect(await running.done).toMatchObject({code: 0})
@@ -61,27 +70,55 @@ describe.each(['pull', 'push'] as const)('a durable %s consumer', (kind) => {
 })
 
 describe('a consumer that is acknowledged by flow control', () => {
-  const flow = {ack_policy: 'flow_control', ack_wait: 0, flow_control: true, idle_heartbeat: 1e9, max_ack_pending: 3}
+  const flow = {
+    ack_policy: 'flow_control',
+    ack_wait: 0,
+    flow_control: true,
+    idle_heartbeat: 1e9,
+    max_ack_pending: 3,
+  }
 
   test('delivers all messages, and acknowledges only those that were shown', async () => {
     const args = await consumer('flow', 'push', flow)
-    expect(await nats(['sub', ...args, '--raw', '--count', '5'])).toMatchObject({stdout: numbers(5), code: 0})
+    expect(await nats(['sub', ...args, '--raw', '--count', '5'])).toMatchObject({
+      stdout: numbers(5),
+      code: 0,
+    })
+
     const {ack_floor: floor, num_ack_pending: open} = await info('flow')
     expect(floor.stream_seq).toBeLessThanOrEqual(5)
     expect(open).toBeGreaterThan(0)
     const again = nats.start(['sub', ...args, '--raw', '--count', String(10 - floor.stream_seq)])
-    await again.waitFor('stderr', /does not redeliver .* by itself; this does: nats consumer reset WORK flow/)
+    await again.waitFor(
+      'stderr',
+      /does not redeliver .* by itself; this does: nats consumer reset WORK flow/,
+    )
     await nats('consumer reset WORK flow -f')
-    expect(await again.done).toMatchObject({stdout: numbers(10 - floor.stream_seq, floor.stream_seq), code: 0})
+    expect(await again.done).toMatchObject({
+      stdout: numbers(10 - floor.stream_seq, floor.stream_seq),
+      code: 0,
+    })
   })
 
   test('fails if a broken connection loses messages, because the next ones would acknowledge them', async () => {
     await client.createStream('CUT')
-    await client.store(Array.from({length: 500}, () => ({subject: 'cut.a', body: 'x'.repeat(1000)})))
+    await client.store(
+      Array.from({length: 500}, () => ({subject: 'cut.a', body: 'x'.repeat(1000)})),
+    )
+
     const config = {...flow, durable_name: 'C', deliver_subject: 'to.cut', max_ack_pending: 100}
     await client.api('CONSUMER.DURABLE.CREATE.CUT.C', {stream_name: 'CUT', config})
     const {url} = await startDisconnectingProxy(server, {bytes: 150_000})
-    const {stderr, code} = await nats(['sub', '--stream', 'CUT', '--durable', 'C', '--raw', '-s', url])
+    const {stderr, code} = await nats([
+      'sub',
+      '--stream',
+      'CUT',
+      '--durable',
+      'C',
+      '--raw',
+      '-s',
+      url,
+    ])
     expect(stderr).toContain('redeliver them with: nats consumer reset CUT C')
     expect(code).toBe(1)
   })
@@ -132,24 +169,33 @@ test.each([
   ['consumer next WORK NAME --count 3 --json --term', 'pull', 3],
   ['consumer next WORK NAME --count 3 --raw --wait 100ms', 'pull', 3],
   ['consumer sub WORK NAME --raw', 'pull', 1],
-] as const)('%s acknowledges the printed messages, although the reader exits at once', async (command, kind, count) => {
-  const name = `counted-${command.replace(/\W+/g, '-')}`
-  await consumer(name, kind)
-  const {stdout, code} = await nats.shell(
-    `nats ${command.replace('NAME', name)} 2>err | head -${count}; cat err >&2; exit $PIPESTATUS`,
-    {cwd: temporaryFolder()},
-  )
-  expect({lines: stdout.match(/\n/g)?.length, code}).toEqual({lines: count, code: 0})
-  expect((await info(name)).ack_floor.stream_seq).toBe(count)
-})
+] as const)(
+  '%s acknowledges the printed messages, although the reader exits at once',
+  async (command, kind, count) => {
+    const name = `counted-${command.replace(/\W+/g, '-')}`
+    await consumer(name, kind)
+    const {stdout, code} = await nats.shell(
+      `nats ${command.replace('NAME', name)} 2>err | head -${count}; cat err >&2; exit $PIPESTATUS`,
+      {cwd: temporaryFolder()},
+    )
+    expect({lines: stdout.match(/\n/g)?.length, code}).toEqual({lines: count, code: 0})
+    expect((await info(name)).ack_floor.stream_seq).toBe(count)
+  },
+)
 
 test('after a reader exits early, messages that were not in the pipe are not acknowledged', async () => {
   await client.createStream('LONG')
-  await client.store(Array.from({length: 10}, () => ({subject: 'long.a', body: 'x'.repeat(200_000)})))
+  await client.store(
+    Array.from({length: 10}, () => ({subject: 'long.a', body: 'x'.repeat(200_000)})),
+  )
+
   const config = {durable_name: 'C', ack_policy: 'explicit', ack_wait: 60e9}
   await client.api('CONSUMER.DURABLE.CREATE.LONG.C', {stream_name: 'LONG', config})
-  const {stdout, code} = await nats.shell('nats sub --stream LONG --durable C --raw | head -1 | wc -c')
+  const {stdout, code} = await nats.shell(
+    'nats sub --stream LONG --durable C --raw | head -1 | wc -c',
+  )
   expect({stdout, code}).toEqual({stdout: '200001\n', code: 0})
+
   const {num_ack_pending: open, ack_floor: floor} = await client.api('CONSUMER.INFO.LONG.C')
   expect(floor.stream_seq).toBeLessThanOrEqual(1)
   expect(open).toBe(10 - floor.stream_seq)

@@ -16,10 +16,15 @@ const client = await connectTo(server.url)
 /**
  * Publishes to the subject until the returned function is called.
  *
- * @param received returns the number of bytes that the reader has received. The publisher then stays close to the
- *   reader, so that an interrupted reader has little left to read.
+ * @param received returns the number of bytes that the reader has received. The publisher then
+ *   stays close to the reader, so that an interrupted reader has little left to read.
  */
-function flood(client: NatsConnection, subject: string, size = 128, received?: () => number): () => void {
+function flood(
+  client: NatsConnection,
+  subject: string,
+  size = 128,
+  received?: () => number,
+): () => void {
   const body = new Uint8Array(size).fill(0x78)
   let on = true
   const loop = async () => {
@@ -29,10 +34,12 @@ function flood(client: NatsConnection, subject: string, size = 128, received?: (
       await client.flush().catch(() => {})
     }
   }
+
   void loop()
   const stop = () => {
     on = false
   }
+
   onTestFinished(stop)
   return stop
 }
@@ -42,7 +49,10 @@ async function pendingBytes(subject: string): Promise<number> {
   const {connections} = (await (await fetch(`${server.httpUrl}/connz?subs=1`)).json()) as {
     connections: {pending_bytes: number; subscriptions_list?: string[]}[]
   }
-  return connections.find((connection) => connection.subscriptions_list?.includes(subject))?.pending_bytes ?? 0
+  return (
+    connections.find((connection) => connection.subscriptions_list?.includes(subject))
+      ?.pending_bytes ?? 0
+  )
 }
 
 describe.each(['SIGINT', 'SIGTERM'] as const)('%s', (signal) => {
@@ -52,6 +62,7 @@ describe.each(['SIGINT', 'SIGTERM'] as const)('%s', (signal) => {
     await client.publish(...three(subject))
     await running.waitFor('stdout', /#3/)
     running.kill(signal)
+
     const {stdout, stderr, code} = await running.done
     expect(stdout.split('\n')).toHaveLength(4)
     expect(stderr).toMatch(/^\S+ Subscribing on \S+\n$/)
@@ -77,6 +88,7 @@ describe.each(['SIGINT', 'SIGTERM'] as const)('%s', (signal) => {
     child.kill(signal)
     await new Promise((resolve) => child.once('exit', resolve))
     child.stdout!.resume()
+
     // The command could not write all messages that it received, so this is a failure.
     expect((await done).code).toBe(signal === 'SIGINT' ? 130 : 143)
   })
@@ -105,6 +117,7 @@ describe('stdout', () => {
       )
       await subscribed(server, subject)
       flood(client.nc, subject)
+
       const {stdout, code} = await done
       expect(stdout.replace(/^\S+ Subscribing on \S+\n/m, '')).toBe('20\n')
       expect(code).toBe(0)
@@ -115,11 +128,13 @@ describe('stdout', () => {
     const running = await subscribe(server, ['slow', '--raw', '--count', '100001'], {alone: true})
     const {stdout} = running.child
     stdout!.pause()
+
     const body = new Uint8Array(400).fill(0x78)
     for (let i = 0; i < 100; i++) {
       for (let k = 0; k < 1000; k++) client.nc.publish('slow', body)
       await client.nc.flush()
     }
+
     let pending = 0
     await until(async () => {
       const before = pending
@@ -128,6 +143,7 @@ describe('stdout', () => {
     })
     stdout!.resume()
     await client.publish({subject: 'slow'})
+
     const {raw, code} = await running.done
     expect(raw.length).toBe(100_000 * 401 + 1)
     expect(code).toBe(0)
@@ -165,11 +181,14 @@ describe('--dump', () => {
     const running = await subscribe(server, ['dumpnew.>', '--dump', folder])
     await writeFile(join(folder, '2.json'), 'mine')
     await client.publish(...three('dumpnew'))
+
     const {stderr, code} = await running.done
     expect(stderr).toContain(`nats: error: --dump: ${join(folder, '2.json')} is there already\n`)
     expect(code).toBe(8)
     expect(await readFile(join(folder, '2.json'), 'utf8')).toBe('mine')
-    expect(JSON.parse(await readFile(join(folder, '1.json'), 'utf8'))).toMatchObject({Subject: 'dumpnew.a'})
+    expect(JSON.parse(await readFile(join(folder, '1.json'), 'utf8'))).toMatchObject({
+      Subject: 'dumpnew.a',
+    })
   })
 })
 
@@ -184,9 +203,12 @@ describe('subscribe', () => {
     await own.restart()
     await subscribed(own, 'again')
     await (await connectTo(own.url)).publish({subject: 'again', data: 'after'})
+
     const {stdout, stderr, code} = await running.done
     expect(stdout).toBe('before\nafter\n')
-    expect(stderr).toMatch(/The connection was lost once, for .*s in all: messages of that time are missing\n$/)
+    expect(stderr).toMatch(
+      /The connection was lost once, for .*s in all: messages of that time are missing\n$/,
+    )
     expect(code).toBe(0)
   })
 
@@ -199,18 +221,23 @@ describe('subscribe', () => {
     while (!/Slow Consumer/.test(own.log())) await new Promise((resolve) => setTimeout(resolve, 20))
     stop()
     running.child.stdout!.resume()
-    await running.waitFor('stderr', /The output is taken too slowly: the server ended the connection/)
+    await running.waitFor(
+      'stderr',
+      /The output is taken too slowly: the server ended the connection/,
+    )
     await subscribed(own, 'slowly')
     await client.publish({subject: 'slowly', data: 'THE END'})
     await running.waitFor('stdout', /THE END/)
     running.kill()
+
     const {stderr, code} = await running.done
     expect(stderr).toMatch(/lost once \(once because the output was taken too slowly\)/)
     expect(code).toBe(0)
   })
 
   test('fails if the server violates the protocol', async () => {
-    const info = 'INFO {"server_id":"X","version":"2.10.0","max_payload":1000000,"headers":true}\r\n'
+    const info =
+      'INFO {"server_id":"X","version":"2.10.0","max_payload":1000000,"headers":true}\r\n'
     const odd = createServer((socket) => {
       socket.write(info)
       socket.on('error', () => {})
@@ -221,8 +248,11 @@ describe('subscribe', () => {
     })
     await new Promise<void>((resolve) => odd.listen(0, '127.0.0.1', resolve))
     onTestFinished(() => void odd.close())
+
     const {port} = odd.address() as {port: number}
-    const {stdout, stderr, code} = await nats(['sub', 'x', '-s', `nats://127.0.0.1:${port}`], {timeout: 8000})
+    const {stdout, stderr, code} = await nats(['sub', 'x', '-s', `nats://127.0.0.1:${port}`], {
+      timeout: 8000,
+    })
     expect(stderr).toContain('what it sends is not the NATS protocol')
     expect({stdout, code}).toEqual({stdout: '', code: 5})
   })
@@ -243,7 +273,14 @@ describe('subscribe', () => {
       [['no.x', '--queue', 'q', '--json'], 'no.x'],
       [['ok.x', '--match-replies'], '_INBOX.>'],
     ])('%j exits 4 and names the subject', async (args, subject) => {
-      const {stdout, stderr, code} = await strict.nats(['sub', ...args, '--user', 'a', '--password', 'b'])
+      const {stdout, stderr, code} = await strict.nats([
+        'sub',
+        ...args,
+        '--user',
+        'a',
+        '--password',
+        'b',
+      ])
       expect(stderr).toContain(`nats: error: not permitted to subscribe to "${subject}"`)
       expect({stdout, code}).toEqual({stdout: '', code: 4})
     })

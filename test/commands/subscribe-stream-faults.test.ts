@@ -1,9 +1,23 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import {type Client, connectTo, numbers, until} from '../support/servers/client.ts'
-import {startCluster, startServer, type TestCluster, type TestServer} from '../support/servers/server.ts'
+import {
+  startCluster,
+  startServer,
+  type TestCluster,
+  type TestServer,
+} from '../support/servers/server.ts'
 
-/** Stores numbers one by one. Repeats each until it is acknowledged, because the stream may have lost its leader. */
-async function storeSlowly(client: Client, subject: string, count: number, from: number, pause = 0): Promise<void> {
+/**
+ * Stores numbers one by one. Repeats each until it is acknowledged, because the stream may have
+ * lost its leader.
+ */
+async function storeSlowly(
+  client: Client,
+  subject: string,
+  count: number,
+  from: number,
+  pause = 0,
+): Promise<void> {
   for (let i = from; i < from + count; i++) {
     const id = {'Nats-Msg-Id': String(i)}
     for (;;) {
@@ -24,6 +38,7 @@ describe('a server that restarts', () => {
     const {storeNumbers, createStream} = await connectTo(own.url)
     await createStream('AGAIN', {allow_direct: true})
     await storeNumbers('again.a', 1000)
+
     const readers = [
       {args: '--stream AGAIN', first: 0},
       {args: '--stream AGAIN --direct', first: 0},
@@ -37,6 +52,7 @@ describe('a server that restarts', () => {
     await own.kill()
     await own.restart()
     await (await connectTo(own.url)).storeNumbers('again.a', 600, 1000)
+
     for (const {args, first, running} of readers) {
       const {stdout, stderr, code} = await running.done
       expect(stdout, args).toBe(numbers(1500 - first, first))
@@ -53,16 +69,21 @@ describe('a server that restarts', () => {
     const {storeNumbers, createStream, api} = await connectTo(own.url)
     await createStream('WORK')
     await storeNumbers('work.a', 500)
+
     const config = {durable_name: 'D', ack_policy: 'explicit', ack_wait: 1e9}
     await api('CONSUMER.DURABLE.CREATE.WORK.D', {stream_name: 'WORK', config})
     const running = own.nats.start('sub --stream WORK --durable D --ack --raw')
     await running.waitFor('stdout', /\n499\n$/)
     await own.kill()
     await own.restart()
+
     const client = await connectTo(own.url)
     await client.storeNumbers('work.a', 500, 500)
-    await until(async () => (await client.api('CONSUMER.INFO.WORK.D')).ack_floor.stream_seq === 1000)
+    await until(
+      async () => (await client.api('CONSUMER.INFO.WORK.D')).ack_floor.stream_seq === 1000,
+    )
     running.kill('SIGTERM')
+
     const {stdout, code} = await running.done
     const seen = new Set(stdout.trim().split('\n').map(Number))
     expect(seen.size).toBe(1000)
@@ -84,11 +105,22 @@ describe('a cluster', () => {
     async (retention) => {
       const name = retention.toUpperCase()
       await client.createStream(name, {num_replicas: 3, retention})
-      if (retention === 'interest')
-        await client.api(`CONSUMER.CREATE.${name}.C`, {stream_name: name, config: {name: 'C', ack_policy: 'explicit'}})
+      if (retention === 'interest') {
+        await client.api(`CONSUMER.CREATE.${name}.C`, {
+          stream_name: name,
+          config: {name: 'C', ack_policy: 'explicit'},
+        })
+      }
+
       await client.storeNumbers(`${retention}.a`, 3)
-      expect(await servers.nats(`sub --stream ${name} --raw -T`)).toMatchObject({stdout: numbers(3), code: 0})
-      expect(await servers.nats(`stream cat ${name} --raw`)).toMatchObject({stdout: numbers(3), code: 0})
+      expect(await servers.nats(`sub --stream ${name} --raw -T`)).toMatchObject({
+        stdout: numbers(3),
+        code: 0,
+      })
+      expect(await servers.nats(`stream cat ${name} --raw`)).toMatchObject({
+        stdout: numbers(3),
+        code: 0,
+      })
     },
   )
 
@@ -99,16 +131,19 @@ describe('a cluster', () => {
     const ordered = servers.nats.start(args, {timeout: 100_000})
     const direct = servers.nats.start(`${args} --direct`, {timeout: 100_000})
     await Promise.all([ordered, direct].map((running) => running.waitFor('stdout', /\n999\n/)))
+
     const storing = storeSlowly(client, 'ha.a', 300, 1000, 5)
     const {cluster} = await client.api('STREAM.INFO.HA')
     const leader = servers.find(({name}) => name === cluster.leader)!
     await leader.kill()
     await storing
+
     const results = await Promise.all([ordered.done, direct.done])
     for (const {stdout, code} of results) {
       expect(stdout).toBe(numbers(1300))
       expect(code).toBe(0)
     }
+
     const {state} = await client.api('STREAM.INFO.HA')
     expect(state.messages).toBe(1300)
     await leader.restart()
@@ -120,6 +155,7 @@ test('a signal removes the consumer and ends as a success', async () => {
   const {createStream, storeNumbers, api} = await connectTo(own.url)
   await createStream('END')
   await storeNumbers('end.a', 3)
+
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     const running = own.nats.start('sub end.> --all --raw')
     await running.waitFor('stdout', /2\n$/)
@@ -151,7 +187,10 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', (version) => {
     [['old.>', '--start-sequence', '9'], numbers(2, 8)],
     [['old.>', '--since', '1h', '--count', '2'], numbers(2)],
   ])('supports sub %j', async (args, expected) => {
-    expect(await server.nats(['sub', ...args, '--raw', '-T'])).toMatchObject({stdout: expected, code: 0})
+    expect(await server.nats(['sub', ...args, '--raw', '-T'])).toMatchObject({
+      stdout: expected,
+      code: 0,
+    })
   })
 
   test('supports durable pull and push consumers', async () => {
@@ -159,7 +198,16 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', (version) => {
       const name = push.deliver_subject ? 'PUSH' : 'PULL'
       const config = {durable_name: name, ack_policy: 'explicit', ...push}
       await client.api(`CONSUMER.DURABLE.CREATE.OLD.${name}`, {stream_name: 'OLD', config})
-      const {stdout, code} = await server.nats(['sub', '--stream', 'OLD', '--durable', name, '--ack', '--raw', '-T'])
+      const {stdout, code} = await server.nats([
+        'sub',
+        '--stream',
+        'OLD',
+        '--durable',
+        name,
+        '--ack',
+        '--raw',
+        '-T',
+      ])
       expect({stdout, code}).toEqual({stdout: numbers(10), code: 0})
       expect((await client.api(`CONSUMER.INFO.OLD.${name}`)).ack_floor.stream_seq).toBe(10)
     }
@@ -167,14 +215,19 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', (version) => {
 
   test('is reported as too old for newer flags', async () => {
     const {stdout, stderr, code} = await server.nats('sub old.> --all --direct -T')
-    expect(stderr).toMatch(/error: the server, version [\d.]+, is too old for: --direct \(2\.11\.0\)\n/)
+    expect(stderr).toMatch(
+      /error: the server, version [\d.]+, is too old for: --direct \(2\.11\.0\)\n/,
+    )
     expect({stdout, code}).toEqual({stdout: '', code: 1})
+
     const several = await server.nats('sub old.a old.b --all -T --raw')
-    if (version === '2.10') expect(several).toMatchObject({stdout: numbers(10), code: 0})
-    else
+    if (version === '2.10') {
+      expect(several).toMatchObject({stdout: numbers(10), code: 0})
+    } else {
       expect(several).toMatchObject({
         code: 1,
         stderr: expect.stringContaining('too old for: several subjects (2.10.0)'),
       })
+    }
   })
 })

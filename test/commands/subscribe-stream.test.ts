@@ -35,6 +35,7 @@ test('--last-per-subject continues with all new messages', async () => {
   await createStream('STATUS')
   await storeNumbers('status.a', 5)
   await store([{subject: 'status.b', body: 'b'}], 1)
+
   const running = nats.start('sub status.> --last-per-subject --raw --count 5')
   await running.waitFor('stdout', /^4\nb\n$/)
   await until(async () => (await api('CONSUMER.NAMES.STATUS')).total === 1)
@@ -48,6 +49,7 @@ test('a server that limits pull requests can be read', async () => {
   const {createStream, storeNumbers} = await connectTo(limited.url)
   await createStream('MANY')
   await storeNumbers('many.a', 35)
+
   const {stdout, stderr, code} = await limited.nats('sub --stream MANY --raw -T --js-domain hub')
   expect({stdout, code}).toEqual({stdout: numbers(35), code: 0})
   expect(stderr).not.toContain('Reading goes on')
@@ -71,6 +73,7 @@ test('--delta-time shows the age of each message', async () => {
   const after = Date.now()
   const records = stdout.trimEnd().split('\n')
   expect(records).toHaveLength(3)
+
   for (const {delta, time} of records.map((line) => JSON.parse(line))) {
     const shown = Date.parse(time) + delta / 1e6
     expect(shown).toBeGreaterThan(before - 2)
@@ -97,6 +100,7 @@ test('--direct --last-per-subject reads more subjects than fit one batch, then n
     Array.from({length: 1010}, (_, i) => ({subject: `keys.${i}`, body: String(i)})),
     1,
   )
+
   const running = nats.start('sub keys.> --last-per-subject --direct --raw --count 1013')
   await running.waitFor('stdout', /\n1009\n$/)
   await storeNumbers('keys.0', 5, 1010)
@@ -110,6 +114,7 @@ test('--direct ends when the stream is deleted', async () => {
   const running = nats.start('sub going.> --all --direct --raw')
   await running.waitFor('stdout', /1\n$/)
   await api('STREAM.DELETE.GOING')
+
   const {stderr, code} = await running.done
   expect(stderr).toContain('error: the stream GOING is gone')
   expect(code).toBe(3)

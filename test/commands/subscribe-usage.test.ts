@@ -26,11 +26,17 @@ testRefusals('sub', [
   [['a', '--count=-1'], '--count: "-1" is not a count'],
   [['a', '--wait', '1'], '--wait: "1" is not a duration'],
   [['a', '--report-top', '3'], '--report-top needs a report'],
-  [['a', '--report-subjects', '--report-top', '0'], '--report-top: a report shows at least 1 subject'],
+  [
+    ['a', '--report-subjects', '--report-top', '0'],
+    '--report-top: a report shows at least 1 subject',
+  ],
   [['a', '--no-such'], "unknown flag '--no-such'"],
   [['a', '--translate', 'tr "a'], '--translate: a quote is not closed'],
   [['a', '--graph'], '--graph needs a terminal'],
-  [['--stream', 'S', '--durable', 'C', '--direct'], 'cannot use direct get when a durable name is supplied'],
+  [
+    ['--stream', 'S', '--durable', 'C', '--direct'],
+    'cannot use direct get when a durable name is supplied',
+  ],
 ])
 
 /** Flags for the output, with values. */
@@ -52,7 +58,9 @@ const FLAGS: Record<string, string[]> = {
 const stamp = /@ [A-Z][a-z]{2} [ \d]\d [\d:]{8}\.\d{6} Received/
 const delta = /@ [\d.]+(s|ms|µs) Received/
 
-/** Pairs that work together, with output that shows the effect of both. All other pairs are refused. */
+/**
+ * Pairs that work together, with output that shows the effect of both. All other pairs are refused.
+ */
 const TOGETHER: [string, string, RegExp][] = [
   ['raw', 'dump', /^\{"Subject":"SUBJECT".*\0$/],
   ['raw', 'translate', /^BODY\n/],
@@ -89,7 +97,13 @@ describe('two flags that contradict each other', () => {
   test.each(refused.map(([a, b]) => ({a, b})))(
     '--$a and --$b are refused, and the error names both',
     async ({a, b}) => {
-      const {stdout, stderr, code} = await nats(['sub', 'x', ...FLAGS[a]!, ...FLAGS[b]!, ...OFFLINE])
+      const {stdout, stderr, code} = await nats([
+        'sub',
+        'x',
+        ...FLAGS[a]!,
+        ...FLAGS[b]!,
+        ...OFFLINE,
+      ])
       expect(stderr).toMatch(/^nats: error: (--\S+) and (--\S+) contradict each other\n/)
       expect(stderr).toContain(`--${a} `)
       expect(stderr).toContain(`--${b} `)
@@ -106,34 +120,46 @@ describe('two flags that go together', () => {
     client = await connectTo(server.url)
   })
 
-  test.each(pairs.filter(([a, b]) => outputFor(a, b)))('--%s and --%s both have their effect', async (a, b) => {
-    const subject = `${a}-and-${b}`
-    const running = await subscribe(server, [subject, ...FLAGS[a]!, ...FLAGS[b]!, '--count', '1'])
-    await client.publish(
-      {subject, data: 'body', reply: '_INBOX.x', headers: [['H', 'v']]},
-      {subject: '_INBOX.x', data: 'answer'},
-    )
-    const {stdout, code} = await running.done
-    expect(stdout).toMatch(new RegExp(outputFor(a, b)!.source.replace('SUBJECT', subject)))
-    if (a === 'json')
-      expect(() =>
-        stdout
-          .trimEnd()
-          .split(/\n(?=\{)/)
-          .map((line) => JSON.parse(line)),
-      ).not.toThrow()
-    expect(code).toBe(0)
-  })
+  test.each(pairs.filter(([a, b]) => outputFor(a, b)))(
+    '--%s and --%s both have their effect',
+    async (a, b) => {
+      const subject = `${a}-and-${b}`
+      const running = await subscribe(server, [subject, ...FLAGS[a]!, ...FLAGS[b]!, '--count', '1'])
+      await client.publish(
+        {subject, data: 'body', reply: '_INBOX.x', headers: [['H', 'v']]},
+        {subject: '_INBOX.x', data: 'answer'},
+      )
 
-  test.each(names.filter((name) => name !== 'graph'))('--%s with --count ends after that number', async (name) => {
-    const subject = `counted-${name}`
-    const folder = temporaryFolder()
-    const running = await subscribe(server, [subject, ...FLAGS[name]!, '--count', '2'], {cwd: folder})
-    const three = ['a', 'b', 'c'].map((data) => ({subject, data}))
-    await client.publish(...three)
-    const {stdout, code} = await running.done
-    expect(stdout).not.toBe('')
-    expect(stdout).not.toMatch(/^c$|#3|"data":"c"|"Data":"Yw=="|│ 3 /m)
-    expect(code).toBe(0)
-  })
+      const {stdout, code} = await running.done
+      expect(stdout).toMatch(new RegExp(outputFor(a, b)!.source.replace('SUBJECT', subject)))
+      if (a === 'json') {
+        expect(() =>
+          stdout
+            .trimEnd()
+            .split(/\n(?=\{)/)
+            .map((line) => JSON.parse(line)),
+        ).not.toThrow()
+      }
+
+      expect(code).toBe(0)
+    },
+  )
+
+  test.each(names.filter((name) => name !== 'graph'))(
+    '--%s with --count ends after that number',
+    async (name) => {
+      const subject = `counted-${name}`
+      const folder = temporaryFolder()
+      const running = await subscribe(server, [subject, ...FLAGS[name]!, '--count', '2'], {
+        cwd: folder,
+      })
+      const three = ['a', 'b', 'c'].map((data) => ({subject, data}))
+      await client.publish(...three)
+
+      const {stdout, code} = await running.done
+      expect(stdout).not.toBe('')
+      expect(stdout).not.toMatch(/^c$|#3|"data":"c"|"Data":"Yw=="|│ 3 /m)
+      expect(code).toBe(0)
+    },
+  )
 })

@@ -8,12 +8,22 @@ const {nats} = server
 const client = await connectTo(server.url)
 
 test('--timestamp is local time to the microsecond', async () => {
-  const running = await subscribe(server, ['stamp.>', '--count', '1', '-t'], {env: {TZ: 'Asia/Kolkata'}})
+  const running = await subscribe(server, ['stamp.>', '--count', '1', '-t'], {
+    env: {TZ: 'Asia/Kolkata'},
+  })
   await client.publish({subject: 'stamp.a', data: 'x'})
+
   const {stdout} = await running.done
-  const clock = new Date().toLocaleTimeString('en-GB', {timeZone: 'Asia/Kolkata', hour: '2-digit', minute: '2-digit'})
+  const clock = new Date().toLocaleTimeString('en-GB', {
+    timeZone: 'Asia/Kolkata',
+    hour: '2-digit',
+    minute: '2-digit',
+  })
+
   const [, hour] =
-    /^\[#1\] @ [A-Z][a-z]{2} [ \d]\d (\d\d:\d\d):\d\d\.\d{6} Received on "stamp.a"\nx\n\n$/.exec(stdout) ?? []
+    /^\[#1\] @ [A-Z][a-z]{2} [ \d]\d (\d\d:\d\d):\d\d\.\d{6} Received on "stamp.a"\nx\n\n$/.exec(
+      stdout,
+    ) ?? []
   const minutes = (text: string) => Number(text.slice(0, 2)) * 60 + Number(text.slice(3))
   expect((minutes(clock) - minutes(hour!) + 1440) % 1440).toBeLessThanOrEqual(1)
 })
@@ -31,7 +41,10 @@ test('--raw changes no byte', async () => {
   const running = await subscribe(server, ['raw-bytes', '--count', '3', '-r'])
   const binary = Uint8Array.from({length: 256}, (_, i) => i)
   const protocol = 'MSG raw-bytes 1 5\r\nhello\r\n'
-  await client.publish(...[binary, protocol, 'lines\n\n'].map((data) => ({subject: 'raw-bytes', data})))
+  await client.publish(
+    ...[binary, protocol, 'lines\n\n'].map((data) => ({subject: 'raw-bytes', data})),
+  )
+
   const {raw} = await running.done
   expect(raw).toEqual(Buffer.concat([binary, Buffer.from(`\n${protocol}lines\n\n`)]))
 })
@@ -49,6 +62,7 @@ test('a queue group shares messages, and --count leaves the rest to the other me
   await subscribed(server, 'group', 2)
   const bodies = Array.from({length: 50}, (_, i) => String(i))
   await client.publish(...bodies.map((data) => ({subject: 'group', data})))
+
   const results = await Promise.all([first.done, second.done])
   const [taken, rest] = results.map(({stdout}) => stdout.trimEnd().split('\n'))
   expect(taken).toHaveLength(3)
@@ -85,8 +99,17 @@ test('ignored messages do not prolong --wait', async () => {
 })
 
 test('--translate handles many large bodies at once', async () => {
-  const running = await subscribe(server, ['tr-many', '--count', '30', '--raw', '--translate', 'wc -c'])
-  await client.publish(...Array.from({length: 30}, () => ({subject: 'tr-many', data: new Uint8Array(900_000)})))
+  const running = await subscribe(server, [
+    'tr-many',
+    '--count',
+    '30',
+    '--raw',
+    '--translate',
+    'wc -c',
+  ])
+  await client.publish(
+    ...Array.from({length: 30}, () => ({subject: 'tr-many', data: new Uint8Array(900_000)})),
+  )
   expect((await running.done).stdout.trim().split(/\s+/)).toEqual(Array(30).fill('900000'))
 })
 
@@ -112,9 +135,13 @@ test('a terminal updates the report each second', async () => {
 test('--graph plots the rate of each subscription', async () => {
   const running = await subscribeInTerminal(server, ['g.a', 'g.b', '--graph'], {rows: 24, cols: 80})
   const timer = setInterval(() => client.nc.publish('g.a'), 20)
-  await running.waitFor('stdout', /\u001b\[H[\s\S]*╭[\s\S]*g\.a \/ second[\s\S]*┼─+[\s\S]*g\.b \/ second/)
+  await running.waitFor(
+    'stdout',
+    /\u001b\[H[\s\S]*╭[\s\S]*g\.a \/ second[\s\S]*┼─+[\s\S]*g\.b \/ second/,
+  )
   clearInterval(timer)
   running.write('\u0003')
+
   const {stdout, code} = await running.done
   const screen = stdout.split('\u001b[H')[1]!.split(/\r?\n/)
   expect(screen.length).toBeLessThanOrEqual(24)
@@ -130,12 +157,17 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
     await subscribed(own, 'old.>', 2)
     await (await connectTo(own.url)).publish(...three('old'))
     expect((await raw.done).stdout).toBe('one\ntwo\n\n')
-    expect((await json.done).stdout.match(/"headers":\{"K":\["v","v2"\],"X":\["y"\]\}/g)).toHaveLength(1)
+    expect(
+      (await json.done).stdout.match(/"headers":\{"K":\["v","v2"\],"X":\["y"\]\}/g),
+    ).toHaveLength(1)
   })
 })
 
 test('receives messages over a websocket', async () => {
-  const own = await startServer({http: true, config: 'websocket { host: "127.0.0.1", port: -1, no_tls: true }'})
+  const own = await startServer({
+    http: true,
+    config: 'websocket { host: "127.0.0.1", port: -1, no_tls: true }',
+  })
   const running = nats.start(['sub', 'ws.>', '--raw', '--count', '3', '-s', own.websocketUrl!])
   await subscribed(own, 'ws.>')
   await (await connectTo(own.url)).publish(...three('ws'))

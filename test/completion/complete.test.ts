@@ -60,7 +60,10 @@ describe('names', () => {
     ['s i OR', {kind: 'stream', word: 'OR'}],
     ['con info ORDERS ', {kind: 'consumer', given: {stream: ['ORDERS']}}],
     ['consumer copy ORDERS ', {kind: 'consumer'}],
-    ['consumer pause ORDERS A B ', {kind: 'consumer', given: {stream: ['ORDERS'], consumer: ['A', 'B']}}],
+    [
+      'consumer pause ORDERS A B ',
+      {kind: 'consumer', given: {stream: ['ORDERS'], consumer: ['A', 'B']}},
+    ],
     [
       '-s tls://a stream cat --follow ORDERS --subject orders.',
       {kind: 'subject', given: {'--server': ['tls://a'], '--follow': [true], stream: ['ORDERS']}},
@@ -113,7 +116,10 @@ test('every argument and flag has a kind of names, or is listed above', () => {
       options || own.has(name) || findNameKind(id, name) ? [] : `${id} ${name}`,
     ),
     ...Object.values({...flags, ...globalFlags}).flatMap(({name, type, options, helpValue = ''}) =>
-      type === 'boolean' || options || own.has(helpValue) || findNameKind(id, `--${name}`, helpValue)
+      type === 'boolean' ||
+      options ||
+      own.has(helpValue) ||
+      findNameKind(id, `--${name}`, helpValue)
         ? []
         : `${id} --${name}`,
     ),

@@ -21,10 +21,12 @@ describe('bash passes', () => {
     expect(readBashLine(line, BREAKS)).toMatchObject({words, kept, isTarget: false})
   })
 
-  test.each(['nats stream ls >', 'nats stream ls > ou', 'nats stream ls 2>>ou', 'nats kv import B < '])(
-    'a redirection: %s',
-    (line) => expect(bash.read([BREAKS, line])).toBe('files'),
-  )
+  test.each([
+    'nats stream ls >',
+    'nats stream ls > ou',
+    'nats stream ls 2>>ou',
+    'nats kv import B < ',
+  ])('a redirection: %s', (line) => expect(bash.read([BREAKS, line])).toBe('files'))
 })
 
 describe('bash gets', () => {
@@ -56,7 +58,9 @@ test.each([
     ['--server=a', `='my st`],
     ['--server=a', 'my st'],
   ],
-])('PowerShell passes %j', (handed, words) => expect(powershell.read(handed)).toMatchObject({words}))
+])('PowerShell passes %j', (handed, words) =>
+  expect(powershell.read(handed)).toMatchObject({words}),
+)
 
 test.each([
   ['ORDERS', 'ORDERS\tORDERS\tORDERS'],

@@ -24,7 +24,9 @@ const configs = {
   nkey: nkey.config,
   operator: operator.config,
 }
-const started = Object.entries(configs).map(async ([name, config]) => [name, await startServer({config})] as const)
+const started = Object.entries(configs).map(
+  async ([name, config]) => [name, await startServer({config})] as const,
+)
 const servers = Object.fromEntries(await Promise.all(started)) as Servers
 const files = {
   creds: await secretFile('bob.creds', bob.creds),
@@ -37,25 +39,45 @@ const files = {
 const probe = (server: keyof Servers, args: string[], env: Record<string, string> = {}) =>
   nats(['pub', 'probe', '', '-q', '-s', `127.0.0.1:${servers[server].port}`, ...args], {env})
 const userinfo = (server: keyof Servers, login: string, ...args: string[]) =>
-  nats(['pub', 'probe', '', '-q', '-s', `nats://${login}@127.0.0.1:${servers[server].port}`, ...args])
+  nats([
+    'pub',
+    'probe',
+    '',
+    '-q',
+    '-s',
+    `nats://${login}@127.0.0.1:${servers[server].port}`,
+    ...args,
+  ])
 
 const accepted = {code: 0, stderr: ''}
 const refused = (text: string) => ({
   code: 4,
   stdout: '',
-  stderr: expect.stringMatching(new RegExp(`^nats: error: cannot connect to nats://127.0.0.1:\\d+: ${text}`)),
+  stderr: expect.stringMatching(
+    new RegExp(`^nats: error: cannot connect to nats://127.0.0.1:\\d+: ${text}`),
+  ),
 })
-const misused = (text: string) => ({code: 2, stdout: '', stderr: expect.stringContaining(`nats: error: ${text}`)})
+const misused = (text: string) => ({
+  code: 2,
+  stdout: '',
+  stderr: expect.stringContaining(`nats: error: ${text}`),
+})
 
 describe('user and password', () => {
   test('are taken from flags, variables, and URLs', async () => {
-    expect(await probe('password', ['--user', 'user', '--password', 'pass'])).toMatchObject(accepted)
-    expect(await probe('password', [], {NATS_USER: 'user', NATS_PASSWORD: 'pass'})).toMatchObject(accepted)
-    expect(await probe('password', ['--password', 'pass'], {NATS_USER: 'user', NATS_PASSWORD: 'x'})).toMatchObject(
+    expect(await probe('password', ['--user', 'user', '--password', 'pass'])).toMatchObject(
       accepted,
     )
+    expect(await probe('password', [], {NATS_USER: 'user', NATS_PASSWORD: 'pass'})).toMatchObject(
+      accepted,
+    )
+    expect(
+      await probe('password', ['--password', 'pass'], {NATS_USER: 'user', NATS_PASSWORD: 'x'}),
+    ).toMatchObject(accepted)
     expect(await userinfo('password', 'user:pass')).toMatchObject(accepted)
-    expect(await userinfo('password', 'user:pass', '--user', 'user', '--password', 'wrong')).toMatchObject(accepted)
+    expect(
+      await userinfo('password', 'user:pass', '--user', 'user', '--password', 'wrong'),
+    ).toMatchObject(accepted)
   })
 
   test('are reported with their source if they are wrong', async () => {
@@ -64,8 +86,11 @@ describe('user and password', () => {
       refused('Authorization Violation: the server rejected user "user" \\(--user, --password\\)'),
     )
     expect(wrong.stderr).not.toContain('wr0ng')
+
     expect(await probe('password', ['--user', 'user'])).toMatchObject(
-      refused('Authorization Violation: the server rejected token \\(--user, a user without a password\\)'),
+      refused(
+        'Authorization Violation: the server rejected token \\(--user, a user without a password\\)',
+      ),
     )
     expect(await probe('password', ['--password', 'pass'])).toMatchObject(
       refused('.*none were sent; not sent: --password: no user is given\n'),
@@ -73,8 +98,13 @@ describe('user and password', () => {
     expect(await probe('password', [])).toMatchObject(
       refused('.*the server requires credentials, but none were sent\n'),
     )
-    expect(await userinfo('password', 'user:wrong', '--user', 'user', '--password', 'pass')).toMatchObject(
-      refused('.*user "user" in the URL \\(--server\\); not sent: --user: the URL takes precedence\n'),
+
+    expect(
+      await userinfo('password', 'user:wrong', '--user', 'user', '--password', 'pass'),
+    ).toMatchObject(
+      refused(
+        '.*user "user" in the URL \\(--server\\); not sent: --user: the URL takes precedence\n',
+      ),
     )
   })
 })
@@ -84,7 +114,9 @@ describe('a token', () => {
     expect(await probe('token', ['--token', 's3cret'])).toMatchObject(accepted)
     expect(await probe('token', ['--user', 's3cret'])).toMatchObject(accepted)
     expect(await probe('token', ['--user', 's3cret', '--token', 'bad'])).toMatchObject(accepted)
-    expect(await probe('token', ['--token', 's3cret', '--user', 'u', '--password', 'p'])).toMatchObject(accepted)
+    expect(
+      await probe('token', ['--token', 's3cret', '--user', 'u', '--password', 'p']),
+    ).toMatchObject(accepted)
     expect(await probe('token', [], {NATS_TOKEN: 's3cret'})).toMatchObject(accepted)
     expect(await probe('token', [], {NATS_USER: 's3cret'})).toMatchObject(accepted)
     expect(await userinfo('token', 's3cret')).toMatchObject(accepted)
@@ -112,7 +144,9 @@ describe('an nkey', () => {
     expect(await probe('operator', ['--nkey', files.nkey])).toMatchObject(
       refused('.*the server rejected nkey \\(--nkey\\)\n'),
     )
-    expect(await probe('open', ['--nkey', files.nkey])).toMatchObject(refused('the server does not use nkeys\n'))
+    expect(await probe('open', ['--nkey', files.nkey])).toMatchObject(
+      refused('the server does not use nkeys\n'),
+    )
   })
 
   test('must be an existing file with a seed', async () => {
@@ -137,11 +171,15 @@ describe('an nkey', () => {
 describe('a password or token', () => {
   test('can be a reference to a variable, a file or embedded data', async () => {
     const secret = await secretFile('secret', 'pass\n')
-    for (const password of ['env://SECRET', `file://${secret}`, 'data:;base64,cGFzcw=='])
-      expect(await probe('password', ['--user', 'user', '--password', password], {SECRET: 'pass'})).toMatchObject(
-        accepted,
-      )
-    expect(await probe('token', ['--token', 'env://SECRET'], {SECRET: 's3cret'})).toMatchObject(accepted)
+    for (const password of ['env://SECRET', `file://${secret}`, 'data:;base64,cGFzcw==']) {
+      expect(
+        await probe('password', ['--user', 'user', '--password', password], {SECRET: 'pass'}),
+      ).toMatchObject(accepted)
+    }
+
+    expect(await probe('token', ['--token', 'env://SECRET'], {SECRET: 's3cret'})).toMatchObject(
+      accepted,
+    )
     expect(await probe('token', ['--token', 'env://NOTSET'])).toMatchObject(
       misused('--token: the variable NOTSET is not set\n'),
     )
@@ -153,15 +191,18 @@ describe('credentials', () => {
     const embedded = `data:;base64,${Buffer.from(bob.creds).toString('base64')}`
     expect(await probe('operator', ['--creds', files.creds])).toMatchObject(accepted)
     expect(await probe('operator', ['--creds', `file://${files.creds}`])).toMatchObject(accepted)
-    expect(await probe('operator', ['--creds', 'env://MINE'], {MINE: bob.creds})).toMatchObject(accepted)
+    expect(await probe('operator', ['--creds', 'env://MINE'], {MINE: bob.creds})).toMatchObject(
+      accepted,
+    )
     expect(await probe('operator', ['--creds', embedded])).toMatchObject(accepted)
     expect(await probe('operator', [], {NATS_CREDS: files.creds})).toMatchObject(accepted)
   })
 
   test('are read from a path with variables', async () => {
     const env = {FOLDER: dirname(files.creds), NAME: 'bob'}
-    for (const path of ['$FOLDER/bob.creds', `$FOLDER/\${NAME}.creds`])
+    for (const path of ['$FOLDER/bob.creds', `$FOLDER/\${NAME}.creds`]) {
       expect(await probe('operator', ['--creds', path], env)).toMatchObject(accepted)
+    }
     expect(await probe('operator', ['--creds', '$NOTSET/bob.creds'])).toMatchObject(
       misused('--creds: cannot read $NOTSET/bob.creds: there is no such file\n'),
     )
@@ -170,14 +211,25 @@ describe('credentials', () => {
   test('are read from a path that begins with ~', async () => {
     const home = join(files.creds, '..')
     const result = await nats(
-      ['pub', 'probe', '', '-q', '-s', `127.0.0.1:${servers.operator.port}`, '--creds', '~/bob.creds'],
+      [
+        'pub',
+        'probe',
+        '',
+        '-q',
+        '-s',
+        `127.0.0.1:${servers.operator.port}`,
+        '--creds',
+        '~/bob.creds',
+      ],
       {home},
     )
     expect(result).toMatchObject(accepted)
   })
 
   test('take precedence over an nkey, but not over user and password', async () => {
-    expect(await probe('operator', ['--creds', files.creds, '--nkey', files.nkey])).toMatchObject(accepted)
+    expect(await probe('operator', ['--creds', files.creds, '--nkey', files.nkey])).toMatchObject(
+      accepted,
+    )
     const login = ['--user', 'user', '--password', 'pass']
     expect(await probe('password', ['--creds', files.creds, ...login])).toMatchObject(accepted)
     expect(await probe('operator', ['--creds', files.creds, ...login])).toMatchObject(
@@ -212,7 +264,9 @@ describe('credentials', () => {
 
   test('of nsc and op need these programs', async () => {
     expect(await probe('operator', ['--creds', 'nsc://OP/APP/bob'])).toMatchObject(
-      misused('--creds: nsc is not installed or not in PATH\nnats: hint: install nsc, or give a credentials file\n'),
+      misused(
+        '--creds: nsc is not installed or not in PATH\nnats: hint: install nsc, or give a credentials file\n',
+      ),
     )
     expect(await probe('operator', ['--creds', 'op://a/b/c'])).toMatchObject(
       misused('--creds: op is not installed or not in PATH\n'),
@@ -223,15 +277,21 @@ describe('credentials', () => {
 describe('a JWT with its seed', () => {
   test('can be given as text or as files', async () => {
     expect(await probe('operator', ['--jwt', bob.jwt, '--seed', bob.seed])).toMatchObject(accepted)
-    expect(await probe('operator', ['--jwt', files.jwt, '--seed', files.seed])).toMatchObject(accepted)
-    expect(await probe('operator', [], {NATS_JWT: files.jwt, NATS_SEED: bob.seed})).toMatchObject(accepted)
+    expect(await probe('operator', ['--jwt', files.jwt, '--seed', files.seed])).toMatchObject(
+      accepted,
+    )
+    expect(await probe('operator', [], {NATS_JWT: files.jwt, NATS_SEED: bob.seed})).toMatchObject(
+      accepted,
+    )
   })
 
   test('is refused without its seed, and a seed without its JWT', async () => {
     expect(await probe('operator', ['--jwt', files.jwt])).toMatchObject(
       refused('.*the server rejected JWT \\(--jwt\\)\n'),
     )
-    expect(await probe('operator', ['--seed', files.seed])).toMatchObject(misused('--seed needs a JWT\n'))
+    expect(await probe('operator', ['--seed', files.seed])).toMatchObject(
+      misused('--seed needs a JWT\n'),
+    )
     expect(await probe('operator', ['--jwt', files.creds, '--seed', files.text])).toMatchObject(
       misused(`--seed: ${files.text} has no nkey seed\n`),
     )
@@ -252,9 +312,13 @@ describe('no error', () => {
       '--seed',
       bob.seed,
     ]
+
     const {code, stderr} = await probe('password', [...everything, '--trace'])
     expect(code).toBe(4)
-    for (const secret of ['tok-secret', 'pw-secret', bob.jwt, bob.seed]) expect(stderr).not.toContain(secret)
+    for (const secret of ['tok-secret', 'pw-secret', bob.jwt, bob.seed]) {
+      expect(stderr).not.toContain(secret)
+    }
+
     expect(readFileSync(files.creds, 'utf8')).toContain(bob.jwt)
   })
 })

@@ -1,7 +1,13 @@
 import {chmodSync, mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type OperatorAuth, operatorAuth, passwordAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
+import {
+  type OperatorAuth,
+  operatorAuth,
+  passwordAuth,
+  secretFile,
+  tokenAuth,
+} from '../support/fixtures/auth.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {nats} from '../support/run/cli.ts'
 import {NOWHERE} from '../support/servers/nowhere.ts'
@@ -15,20 +21,35 @@ const operator: OperatorAuth = operatorAuth()
 let creds: string
 
 beforeAll(async () => {
-  const configs = [passwordAuth([{user: 'user', password: 'pass'}]), tokenAuth('s3cret'), '', operator.config]
+  const configs = [
+    passwordAuth([{user: 'user', password: 'pass'}]),
+    tokenAuth('s3cret'),
+    '',
+    operator.config,
+  ]
+
   const started = configs.map((config) => startServer({config}))
-  ;[password, token, open, operated] = (await Promise.all(started)) as [TestServer, TestServer, TestServer, TestServer]
+  ;[password, token, open, operated] = (await Promise.all(started)) as [
+    TestServer,
+    TestServer,
+    TestServer,
+    TestServer,
+  ]
   creds = await secretFile('bob.creds', operator.user('bob').creds)
 })
 
-/** Publishes a message with these contexts in HOME. `selected` is the name of the selected context. */
+/**
+ * Publishes a message with these contexts in HOME. `selected` is the name of the selected context.
+ */
 async function publish(args: string[], contexts: object, {env = {}, selected = ''} = {}) {
   const home = temporaryFolder('nats-home-')
   const folder = join(home, '.config', 'nats')
   mkdirSync(join(folder, 'context'), {recursive: true})
+
   for (const [name, context] of Object.entries(contexts)) {
     writeFileSync(join(folder, 'context', `${name}.json`), JSON.stringify(context))
   }
+
   if (selected) writeFileSync(join(folder, 'context.txt'), selected)
   return nats(['pub', 'x', 'y', ...args], {home, env})
 }
@@ -41,7 +62,13 @@ describe('the context that is used', () => {
     expect(await code(['--context', 'open'], contexts)).toBe(0)
     expect(await code([], contexts, {env: {NATS_CONTEXT: 'open'}})).toBe(0)
     expect(await code([], contexts, {selected: 'open'})).toBe(0)
-    expect(await code(['--context', 'open'], contexts, {env: {NATS_CONTEXT: 'locked'}, selected: 'locked'})).toBe(0)
+
+    expect(
+      await code(['--context', 'open'], contexts, {
+        env: {NATS_CONTEXT: 'locked'},
+        selected: 'locked',
+      }),
+    ).toBe(0)
     expect(await code([], contexts, {env: {NATS_CONTEXT: 'open'}, selected: 'locked'})).toBe(0)
     expect(await code([], contexts, {selected: 'locked'})).toBe(4)
   })
@@ -60,7 +87,9 @@ describe('the context that is used', () => {
     ] as const) {
       const {code, stdout, stderr} = await publish([...args], {known: {}}, {env})
       expect({code, stdout}).toEqual({code: 3, stdout: ''})
-      expect(stderr).toBe('nats: error: context not found: "nope"\nnats: hint: known contexts: known\n')
+      expect(stderr).toBe(
+        'nats: error: context not found: "nope"\nnats: hint: known contexts: known\n',
+      )
     }
   })
 
@@ -87,10 +116,9 @@ describe('the context that is used', () => {
     const contexts = {open: {url: open.url}}
     const env = {NATS_CONTEXT: '', NATS_URL: '', NATS_CREDS: ''}
     expect(await code([], contexts, {selected: 'open', env})).toBe(0)
-    const empty = ['--context', '--server', '--creds', '--user', '--password', '--timeout'].flatMap((flag) => [
-      flag,
-      '',
-    ])
+    const empty = ['--context', '--server', '--creds', '--user', '--password', '--timeout'].flatMap(
+      (flag) => [flag, ''],
+    )
     expect(await code(empty, contexts, {selected: 'open'})).toBe(0)
   })
 
@@ -109,19 +137,29 @@ describe('credentials of a context', () => {
     expect(await code(['--context', 'bad', '--password', 'pass'], bad())).toBe(0)
     expect(await code(['--context', 'bad'], bad(), {env: {NATS_PASSWORD: 'pass'}})).toBe(0)
     expect(await code(['--context', 'bad', '--user', 'user', '--password', 'pass'], bad())).toBe(0)
-    expect(await code(['--context', 'plain'], plain(), {env: {NATS_USER: 'other', NATS_PASSWORD: 'no'}})).toBe(4)
+    expect(
+      await code(['--context', 'plain'], plain(), {env: {NATS_USER: 'other', NATS_PASSWORD: 'no'}}),
+    ).toBe(4)
   })
 
   test('are kept for another server', async () => {
     expect(await code(['--context', 'plain', '-s', open.url], plain())).toBe(0)
     expect(await code(['--context', 'plain', '-s', token.url], plain())).toBe(4)
-    expect(await code(['--context', 'plain', '-s', token.url, '--token', 's3cret'], plain())).toBe(0)
+    expect(await code(['--context', 'plain', '-s', token.url, '--token', 's3cret'], plain())).toBe(
+      0,
+    )
   })
 
   test('take precedence over those in the URL of --server', async () => {
     const withLogin = (server: TestServer, login: string) => server.url.replace('//', `//${login}@`)
-    expect(await code(['--context', 'plain', '-s', withLogin(password, 'user:bad')], plain())).toBe(0)
-    const refused = await publish(['--context', 'bad', '-s', withLogin(password, 'user:pass')], bad())
+    expect(await code(['--context', 'plain', '-s', withLogin(password, 'user:bad')], plain())).toBe(
+      0,
+    )
+
+    const refused = await publish(
+      ['--context', 'bad', '-s', withLogin(password, 'user:pass')],
+      bad(),
+    )
     expect(refused.code).toBe(4)
     expect(refused.stderr).toContain(
       'the server rejected user "user" (context "bad" (user), context "bad" (password)); not sent: the user in the URL: context "bad" (user) takes precedence\n',
@@ -129,7 +167,10 @@ describe('credentials of a context', () => {
   })
 
   test('take precedence over --creds', async () => {
-    const refused = await publish(['--context', 'plain', '-s', operated.url, '--creds', creds], plain())
+    const refused = await publish(
+      ['--context', 'plain', '-s', operated.url, '--creds', creds],
+      plain(),
+    )
     expect(refused.code).toBe(4)
     expect(refused.stderr).toContain('not sent: --creds: user and password take precedence\n')
   })
@@ -138,9 +179,14 @@ describe('credentials of a context', () => {
     expect(await code(['--context', 'c'], {c: {url: operated.url, creds}})).toBe(0)
     const missing = await publish(['--context', 'c'], {c: {url: operated.url, creds: '~/no.creds'}})
     expect(missing.code).toBe(2)
-    expect(missing.stderr).toBe('nats: error: context "c" (creds): cannot read ~/no.creds: there is no such file\n')
+    expect(missing.stderr).toBe(
+      'nats: error: context "c" (creds): cannot read ~/no.creds: there is no such file\n',
+    )
+
     const authority = await publish(['--context', 'c'], {c: {url: open.url, ca: '/no/ca.pem'}})
-    expect(authority.stderr).toBe('nats: error: context "c" (ca): cannot read /no/ca.pem: there is no such file\n')
+    expect(authority.stderr).toBe(
+      'nats: error: context "c" (ca): cannot read /no/ca.pem: there is no such file\n',
+    )
   })
 
   test('can be embedded', async () => {
@@ -160,7 +206,10 @@ describe('credentials from a program', () => {
 
   test('are read from the profile that nsc generates', async () => {
     const profile = JSON.stringify({user_creds: creds, operator: {service: [operated.url]}})
-    const PATH = program('nsc', `[ "$*" = "generate profile nsc://OP/APP/bob" ] && echo '${profile}'`)
+    const PATH = program(
+      'nsc',
+      `[ "$*" = "generate profile nsc://OP/APP/bob" ] && echo '${profile}'`,
+    )
     const contexts = {
       new: {url: operated.url, creds: 'nsc://OP/APP/bob'},
       old: {url: operated.url, nsc: 'nsc://OP/APP/bob'},
@@ -171,7 +220,10 @@ describe('credentials from a program', () => {
 
   test('include the servers in the profile of nsc, unless a setting names others', async () => {
     const profile = JSON.stringify({user_creds: creds, operator: {service: [operated.url]}})
-    const PATH = program('nsc', `[ "$*" = "generate profile nsc://OP/APP/bob" ] && echo '${profile}'`)
+    const PATH = program(
+      'nsc',
+      `[ "$*" = "generate profile nsc://OP/APP/bob" ] && echo '${profile}'`,
+    )
     const contexts = {short: {nsc: 'OP/APP/bob'}, own: {nsc: 'OP/APP/bob', url: NOWHERE}}
     expect(await code(['--context', 'short'], contexts, {env: {PATH}})).toBe(0)
     expect(await code(['--context', 'own'], contexts, {env: {PATH}})).toBe(5)
@@ -180,15 +232,28 @@ describe('credentials from a program', () => {
 
   test('are read from the output of op', async () => {
     const PATH = program('op', `[ "$*" = "read op://vault/nats/creds" ] && cat ${creds}`)
-    expect(await code(['-s', operated.url, '--creds', 'op://vault/nats/creds'], {}, {env: {PATH}})).toBe(0)
+    expect(
+      await code(['-s', operated.url, '--creds', 'op://vault/nats/creds'], {}, {env: {PATH}}),
+    ).toBe(0)
   })
 
   test('are reported as missing, with the error of the program', async () => {
     const PATH = program('op', 'echo "you are not signed in" >&2; exit 1')
-    const {code, stderr} = await publish(['-s', operated.url, '--creds', 'op://a/b/c'], {}, {env: {PATH}})
+    const {code, stderr} = await publish(
+      ['-s', operated.url, '--creds', 'op://a/b/c'],
+      {},
+      {env: {PATH}},
+    )
     expect(code).toBe(1)
     expect(stderr).toBe('nats: error: --creds: op failed: you are not signed in\n')
-    const odd = await publish(['--context', 'c'], {c: {creds: 'nsc://x/y/z'}}, {env: {PATH: program('nsc', 'echo {}')}})
-    expect(odd.stderr).toContain('nats: error: context "c" (creds): nsc has no credentials for nsc://x/y/z\n')
+
+    const odd = await publish(
+      ['--context', 'c'],
+      {c: {creds: 'nsc://x/y/z'}},
+      {env: {PATH: program('nsc', 'echo {}')}},
+    )
+    expect(odd.stderr).toContain(
+      'nats: error: context "c" (creds): nsc has no credentials for nsc://x/y/z\n',
+    )
   })
 })

@@ -1,7 +1,12 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {operatorAuth, passwordAuth, secretFile, systemAccountAuth} from '../support/fixtures/auth.ts'
+import {
+  operatorAuth,
+  passwordAuth,
+  secretFile,
+  systemAccountAuth,
+} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {startSocksProxy} from '../support/proxies/socks.ts'
@@ -41,7 +46,13 @@ function homeWith(name: string, context: object): string {
 
 describe('context explain', () => {
   test('shows each setting with its source', async () => {
-    const home = homeWith('selected', {url: 'nats://ctx:1', user: 'app', password: 'pw-ctx', inbox_prefix: 'my.inbox'})
+    const home = homeWith('selected', {
+      url: 'nats://ctx:1',
+      user: 'app',
+      password: 'pw-ctx',
+      inbox_prefix: 'my.inbox',
+    })
+
     const env = {NATS_TIMEOUT: '2s', NATS_URL: 'nats://env:2'}
     const {code, stdout, stderr} = await nats('context explain --password pw-flag', {home, env})
     expect({code, stderr}).toEqual({code: 0, stderr: ''})
@@ -98,17 +109,20 @@ describe('context explain', () => {
       user_jwt: user.jwt,
       user_seed: user.seed,
     }
+
     const more = {
       nkey: `data:;base64,${btoa(user.seed)}`,
       creds: `data:;base64,${btoa(user.creds)}`,
       socks_proxy: 'socks5://a:proxy-pw@h:1',
     }
+
     const home = homeWith('selected', {...secrets, ...more})
     const flags = ['--token', 'flag-tok']
     const texts = [
       (await nats(['context', 'explain', ...flags], {home})).stdout,
       (await nats(['context', 'explain', '--json', ...flags], {home})).stdout,
     ]
+
     const hidden = [
       'url-pw',
       'ctx-pw',
@@ -122,7 +136,9 @@ describe('context explain', () => {
     ]
     for (const text of texts) for (const secret of hidden) expect(text).not.toContain(secret)
     expect(texts[0]).toContain('Server: nats://u:***@h:4222 (context "selected" (url))')
-    expect(texts[0]).toContain('SOCKS5 Proxy: socks5://a:***@h:1 (context "selected" (socks_proxy))')
+    expect(texts[0]).toContain(
+      'SOCKS5 Proxy: socks5://a:***@h:1 (context "selected" (socks_proxy))',
+    )
     expect(texts[0]).toContain('NKey: embedded data (context "selected" (nkey))')
   })
 })
@@ -140,10 +156,18 @@ describe('context explain --connect', () => {
     const {code, explained} = await explain(['-s', url, ...login, '--connect'])
     expect(code).toBe(0)
     expect(steps(explained)).toEqual(['resolve', 'connect', 'info', 'login', 'jetstream'])
-    const [resolve, tcp, info, user, jetstream] = explained.servers![0]!.steps.map(({detail}) => detail)
+
+    const [resolve, tcp, info, user, jetstream] = explained.servers![0]!.steps.map(
+      ({detail}) => detail,
+    )
     expect(resolve).toEqual({addresses: expect.arrayContaining(['127.0.0.1'])})
     expect(tcp).toEqual({address: `127.0.0.1:${server.port}`})
-    expect(info).toMatchObject({name: 'S1', version: expect.stringMatching(/^2\./), max_payload: 1048576})
+
+    expect(info).toMatchObject({
+      name: 'S1',
+      version: expect.stringMatching(/^2\./),
+      max_payload: 1048576,
+    })
     expect(user).toEqual({user: 'app', account: 'APP', sent: 'user "app" (--user, --password)'})
     expect(jetstream).toMatchObject({streams: 0, storage: expect.stringMatching(/^0 B of /)})
     for (const {duration} of explained.servers![0]!.steps) expect(duration).toBeGreaterThan(0)
@@ -163,7 +187,9 @@ describe('context explain --connect', () => {
     ])
     expect(stdout).toContain(`\n${server.url}:\n`)
     expect(stdout).toMatch(/ +Connect: ok in \S+, address 127.0.0.1:\d+\n/)
-    expect(stdout).toMatch(/ +Server Info: ok in \S+, name S1, version \S+, maximum payload 1.0 MiB\n/)
+    expect(stdout).toMatch(
+      / +Server Info: ok in \S+, name S1, version \S+, maximum payload 1.0 MiB\n/,
+    )
     expect(stdout).toMatch(
       / +Authentication: ok in \S+, user app, account APP, sent user "app" \(--user, --password\)\n/,
     )
@@ -186,7 +212,9 @@ describe('context explain --connect', () => {
       exitCode: 4,
       problem: expect.stringContaining('rejected user "app"'),
     })
-    expect(stderr).toContain(`nats: error: cannot connect to ${server.url}: Authorization Violation`)
+    expect(stderr).toContain(
+      `nats: error: cannot connect to ${server.url}: Authorization Violation`,
+    )
 
     const [port] = await freePorts(1)
     const absent = await explain(['-s', `127.0.0.1:${port}`, '--connect'])
@@ -198,7 +226,11 @@ describe('context explain --connect', () => {
   test('fails with exit code 9 if only some servers can be used', async () => {
     const [port] = await freePorts(1)
     const other = await startServer()
-    const {code, explained, stderr} = await explain(['-s', `${other.url},nats://127.0.0.1:${port}`, '--connect'])
+    const {code, explained, stderr} = await explain([
+      '-s',
+      `${other.url},nats://127.0.0.1:${port}`,
+      '--connect',
+    ])
     expect(code).toBe(9)
     expect(explained.servers!.map(({ok}) => ok)).toEqual([true, false])
     expect(stderr).toContain(
@@ -218,7 +250,10 @@ describe('context explain --connect', () => {
   test('finds the JetStream of a domain', async () => {
     const {leaf} = await startLeafNode({jetstream: true})
     const {explained} = await explain(['-s', leaf.url, '--connect', '--domain', 'hub'])
-    expect(explained.servers![0]!.steps.at(-1)).toMatchObject({status: 'ok', detail: {domain: 'hub'}})
+    expect(explained.servers![0]!.steps.at(-1)).toMatchObject({
+      status: 'ok',
+      detail: {domain: 'hub'},
+    })
   })
 
   test('shows TLS, websocket and proxy as steps', async () => {
@@ -228,12 +263,27 @@ describe('context explain --connect', () => {
     const websocket = `websocket { port: ${port}, tls { cert_file: "${cert}", key_file: "${key}" } }`
     const secure = await startServer({config: `${tlsConfig({cert, key})}\n${websocket}`})
     const proxy = await startSocksProxy()
-    const via = ['--tlsca', authority.ca, '--socks-proxy', `socks5://127.0.0.1:${proxy.port}`, '--connect']
+
+    const via = [
+      '--tlsca',
+      authority.ca,
+      '--socks-proxy',
+      `socks5://127.0.0.1:${proxy.port}`,
+      '--connect',
+    ]
 
     const tcp = await explain(['-s', secure.url, ...via])
     expect(steps(tcp.explained)).toEqual(['proxy', 'info', 'tls', 'login', 'jetstream none'])
     const web = await explain(['-s', `wss://localhost:${port}`, ...via])
-    expect(steps(web.explained)).toEqual(['proxy', 'tls', 'websocket', 'info', 'login', 'jetstream none'])
+    expect(steps(web.explained)).toEqual([
+      'proxy',
+      'tls',
+      'websocket',
+      'info',
+      'login',
+      'jetstream none',
+    ])
+
     expect(tcp.explained.servers![0]!.steps[2]!.detail).toEqual({
       protocol: 'TLSv1.3',
       subject: 'our server',
@@ -243,7 +293,10 @@ describe('context explain --connect', () => {
     })
 
     const untrusted = await explain(['-s', secure.url, '--connect'])
-    expect([untrusted.code, steps(untrusted.explained)]).toEqual([5, ['connect', 'info', 'tls failed']])
+    expect([untrusted.code, steps(untrusted.explained)]).toEqual([
+      5,
+      ['connect', 'info', 'tls failed'],
+    ])
   })
 
   test('shows the settings also when a file cannot be read', async () => {

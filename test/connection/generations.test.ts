@@ -9,7 +9,8 @@ import {SERVERS, type ServerVersion} from '../support/servers/versions.ts'
 const accepted = {code: 0, stderr: ''}
 
 describe.each(Object.keys(SERVERS) as ServerVersion[])('a server of version %s', (version) => {
-  const probe = (url: string, ...args: string[]) => nats(['pub', 'probe', '', '-q', '-s', url, ...args])
+  const probe = (url: string, ...args: string[]) =>
+    nats(['pub', 'probe', '', '-q', '-s', url, ...args])
 
   test('accepts a token, also over a websocket', async () => {
     const [port] = await freePorts(1)
@@ -23,7 +24,8 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('a server of version %s',
   test('accepts credentials', async () => {
     const operator = operatorAuth()
     const server = await startServer({version, config: operator.config})
-    const creds = async (text: string) => probe(server.url, '--creds', await secretFile('some.creds', text))
+    const creds = async (text: string) =>
+      probe(server.url, '--creds', await secretFile('some.creds', text))
     expect(await creds(operator.user().creds)).toMatchObject(accepted)
     expect(await creds(operator.revoked.creds)).toMatchObject({code: 4})
   })
@@ -33,7 +35,9 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('a server of version %s',
     const config = tlsConfig(await authority.issue('server'), {ca: authority.ca, verify: true})
     const server = await startServer({version, config})
     const {cert, key} = await authority.issue('client')
-    expect(await probe(server.url, '--tlsca', authority.ca, '--tlscert', cert, '--tlskey', key)).toMatchObject(accepted)
+    expect(
+      await probe(server.url, '--tlsca', authority.ca, '--tlscert', cert, '--tlskey', key),
+    ).toMatchObject(accepted)
     expect(await probe(server.url, '--tlsca', authority.ca)).toMatchObject({code: 4})
     expect(await probe(server.url)).toMatchObject({code: 5})
   })
@@ -42,14 +46,26 @@ describe.each(Object.keys(SERVERS) as ServerVersion[])('a server of version %s',
     const deny = {subscribe: {deny: ['no.sub']}}
     const {seed, publicKey} = nkeyAuth()
     const users = [{user: 'app', password: 'pw', permissions: deny}, {nkey: publicKey}]
-    const server = await startServer({version, config: `authorization { users: ${JSON.stringify(users)} }`})
-    expect(await probe(server.url, '--nkey', await secretFile('user.nk', seed))).toMatchObject(accepted)
+    const server = await startServer({
+      version,
+      config: `authorization { users: ${JSON.stringify(users)} }`,
+    })
+    expect(await probe(server.url, '--nkey', await secretFile('user.nk', seed))).toMatchObject(
+      accepted,
+    )
     expect(await probe(server.url, '--user', 'app', '--password', 'no')).toMatchObject({code: 4})
+
     const login = ['-s', server.url, '--user', 'app', '--password', 'pw']
     expect(await nats(['sub', 'no.sub', ...login])).toMatchObject({code: 4})
 
     const sub = nats.start(['sub', 'x', '--raw', '--count', '1', ...login])
-    const publisher = await connect({servers: server.url, user: 'app', pass: 'pw', maxReconnectAttempts: -1})
+    const publisher = await connect({
+      servers: server.url,
+      user: 'app',
+      pass: 'pw',
+      maxReconnectAttempts: -1,
+    })
+
     const listening = () =>
       publisher.request('x', 'probe', {timeout: 100}).then(
         () => true,

@@ -5,7 +5,8 @@ import {INFO, infoLine, type Script, startPeer} from '../support/servers/peer.ts
 import {startServer} from '../support/servers/server.ts'
 
 /** Parts of the message of an internal error. */
-const INTERNAL_ERROR = /fault of nats|Cannot read properties|is not a function|undefined|NaN|\bnull\b|\[object/
+const INTERNAL_ERROR =
+  /fault of nats|Cannot read properties|is not a function|undefined|NaN|\bnull\b|\[object/
 
 /** Runs commands against peers with the same script. Each must explain the problem. */
 async function expectFailure(
@@ -21,7 +22,11 @@ async function expectFailure(
     return {command, url, ...result}
   })
   for (const {command, code: ended, stdout, stderr} of await Promise.all(results)) {
-    expect({command, ended, stdout}).toEqual({command, ended: code, stdout: expect.stringMatching(/^$|failed/)})
+    expect({command, ended, stdout}).toEqual({
+      command,
+      ended: code,
+      stdout: expect.stringMatching(/^$|failed/),
+    })
     expect(stderr).toMatch(expected)
     expect(stderr).not.toMatch(INTERNAL_ERROR)
   }
@@ -35,7 +40,13 @@ const wrongInfo = {
   'that is empty': 'INFO {}\r\n',
   'without a version': infoLine({...INFO, version: undefined}),
   'with another version': infoLine({...INFO, version: 'x.y'}),
-  'with wrong types': infoLine({...INFO, version: 7, max_payload: 'x', connect_urls: {a: 1}, nonce: 5}),
+  'with wrong types': infoLine({
+    ...INFO,
+    version: 7,
+    max_payload: 'x',
+    connect_urls: {a: 1},
+    nonce: 5,
+  }),
   'without a max_payload': infoLine({...INFO, max_payload: undefined}),
   'with a max_payload of 0': infoLine({...INFO, max_payload: 0}),
   'with URLs that are not text': infoLine({...INFO, connect_urls: [null, 1, {}]}),
@@ -49,9 +60,12 @@ test.each(Object.entries(wrongInfo))('an INFO %s is rejected', (_, operation) =>
 
 describe('a server that starts with', () => {
   test.each(['that is broken JSON', 'with wrong types'] as const)('an INFO %s', (name) =>
-    expectFailure({greeting: wrongInfo[name]}, /cannot connect to .*: (its INFO|it is not a NATS server)/, 5, [
-      'pub x y',
-    ]),
+    expectFailure(
+      {greeting: wrongInfo[name]},
+      /cannot connect to .*: (its INFO|it is not a NATS server)/,
+      5,
+      ['pub x y'],
+    ),
   )
 
   test.each([
@@ -64,7 +78,13 @@ describe('a server that starts with', () => {
   ])('%s', (_, greeting) => expectFailure({greeting}, 'it is not a NATS server', 5, ['pub x y']))
 
   test('an INFO that is too long', () =>
-    expectFailure({greeting: `INFO {"x":"${'x'.repeat(3_000_000)}`}, 'its INFO does not end', 5, ['pub x y'], '60s'))
+    expectFailure(
+      {greeting: `INFO {"x":"${'x'.repeat(3_000_000)}`},
+      'its INFO does not end',
+      5,
+      ['pub x y'],
+      '60s',
+    ))
 })
 
 describe('a server that answers the login with', () => {
@@ -73,7 +93,11 @@ describe('a server that answers the login with', () => {
     ['an odd error', "-ERR 'Something odd'\r\n", 'the server reports: "Something odd"'],
     ['an error without quotes', '-ERR oops\r\n', 'the server reports: "oops"'],
     ['an error without words', '-ERR\r\n', 'what it sends is not the NATS protocol'],
-    ['an error with an escape sequence', "-ERR '\u001b[2J'\r\n", 'the server reports: "\\u001b[2J"'],
+    [
+      'an error with an escape sequence',
+      "-ERR '\u001b[2J'\r\n",
+      'the server reports: "\\u001b[2J"',
+    ],
     ['an INFO that is broken', 'INFO {bad\r\n', 'its INFO is not a JSON object'],
     ['an INFO that is null', 'INFO null\r\nPONG\r\n', 'its INFO is not a JSON object'],
   ])('%s', (_, login, expected) => expectFailure({login}, expected, 5, ['pub x y']))
@@ -82,7 +106,9 @@ describe('a server that answers the login with', () => {
     ['nothing', ''],
     ['half of it', 'PON'],
     ['a message', 'MSG x 1 5\r\nhello\r\n'],
-  ])('%s', (_, login) => expectFailure({login}, 'it did not answer the login within 1s', 6, ['pub x y']))
+  ])('%s', (_, login) =>
+    expectFailure({login}, 'it did not answer the login within 1s', 6, ['pub x y']),
+  )
 })
 
 describe('a server that sends after the login', () => {
@@ -154,10 +180,14 @@ describe('a server that is silent after the login', () => {
     ['reply x y', 5],
   ])('ends %s', async (command, code) => {
     const {url} = await startPeer({answer: () => undefined})
-    // nats.js alone would check the connection only after a minute. A run of more than 30 seconds counts as hung.
-    const {code: ended, stderr} = await nats([...command.split(' '), '-s', url, '--timeout', '500ms'], {
-      timeout: 30_000,
-    })
+    // nats.js alone would check the connection only after a minute. A run of more than 30 seconds
+    // counts as hung.
+    const {code: ended, stderr} = await nats(
+      [...command.split(' '), '-s', url, '--timeout', '500ms'],
+      {
+        timeout: 30_000,
+      },
+    )
     expect(ended).toBe(code)
     expect(stderr).toMatch(/no answer|no reply|the connection was lost before the server answered/)
   })

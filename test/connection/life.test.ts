@@ -1,7 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {connect, createInbox} from '@nats-io/transport-node'
 import {describe, expect, onTestFinished, test} from 'vitest'
-import {type ConnectionEvents, closeConnection, openConnection} from '../../src/lib/connection/connect.ts'
+import {
+  type ConnectionEvents,
+  closeConnection,
+  openConnection,
+} from '../../src/lib/connection/connect.ts'
 import {resolveSettings} from '../../src/lib/connection/settings.ts'
 import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
@@ -9,12 +13,18 @@ import {nats} from '../support/run/cli.ts'
 import {startCluster, startServer, type TestServer} from '../support/servers/server.ts'
 
 const CLOCK = String.raw`\d\d:\d\d:\d\d`
-const lines = (...patterns: string[]) => new RegExp(`^${patterns.map((line) => `${CLOCK} ${line}\n`).join('')}`)
+const lines = (...patterns: string[]) =>
+  new RegExp(`^${patterns.map((line) => `${CLOCK} ${line}\n`).join('')}`)
 
-/** Publishes a message. @returns whether there is a subscriber */
+/**
+ * Publishes a message.
+ *
+ * @returns whether there is a subscriber
+ */
 async function heard(url: string, subject: string, body: string): Promise<boolean> {
   const nc = await connect({servers: url})
   let isHeard = true
+
   // The server reports missing subscribers before it answers the flush.
   const inbox = createInbox()
   nc.subscribe(inbox, {
@@ -31,7 +41,10 @@ async function heard(url: string, subject: string, body: string): Promise<boolea
 /** Opens a connection in this process, and collects its warnings. */
 async function open(flags: Record<string, string>, hooks: Partial<ConnectionEvents> = {}) {
   const warnings: string[] = []
-  const connection = await openConnection(resolveSettings(flags, {}), {warn: (text) => warnings.push(text), ...hooks})
+  const connection = await openConnection(resolveSettings(flags, {}), {
+    warn: (text) => warnings.push(text),
+    ...hooks,
+  })
   onTestFinished(() => closeConnection(connection))
   return {connection, warnings}
 }
@@ -43,13 +56,21 @@ describe('a server that does not answer', () => {
   }
 
   test('is replaced by another one if it does not answer a PING within --timeout', async () => {
-    const [first, second] = [await startServer(), await startServer()]
-    const {connection, warnings} = await open({server: `${first.url},${second.url}`, timeout: '300ms'})
-    const [here, there] = connection.getServer().endsWith(`${first.port}`) ? [first, second] : [second, first]
+    const first = await startServer()
+    const second = await startServer()
+    const {connection, warnings} = await open({
+      server: `${first.url},${second.url}`,
+      timeout: '300ms',
+    })
+    const [here, there] = connection.getServer().endsWith(`${first.port}`)
+      ? [first, second]
+      : [second, first]
     await freeze(here)
     await expect(connection.flush()).rejects.toThrow('disconnected')
     await expect.poll(() => warnings, {timeout: 100_000}).toHaveLength(2)
-    expect(warnings[0]).toBe('>>> Disconnected due to: the server does not answer pings, will attempt reconnect')
+    expect(warnings[0]).toBe(
+      '>>> Disconnected due to: the server does not answer pings, will attempt reconnect',
+    )
     expect(warnings[1]).toMatch(new RegExp(`^>>> Reconnected to ${there.url} after `))
   })
 })
@@ -65,17 +86,24 @@ describe('a server that is killed and comes back while a command runs', () => {
     await server.restart()
     await sub.waitFor('stderr', />>> Reconnected/)
     await expect.poll(() => heard(server.url, 'news', 'two')).toBe(true)
+
     const {code, stdout, stderr} = await sub.done
     expect({code, stdout}).toEqual({code: 0, stdout: 'one\ntwo\n'})
     expect(stderr).toMatch(
-      lines('>>> Disconnected due to: .+, will attempt reconnect', `>>> Reconnected to ${server.url} after [\\d.]+m?s`),
+      lines(
+        '>>> Disconnected due to: .+, will attempt reconnect',
+        `>>> Reconnected to ${server.url} after [\\d.]+m?s`,
+      ),
     )
   })
 
   test('is replaced by another server of the list', async () => {
-    const [first, second] = [await startServer(), await startServer()]
+    const first = await startServer()
+    const second = await startServer()
     const {connection, warnings} = await open({server: `${first.url},${second.url}`})
-    const [here, there] = connection.getServer().endsWith(`${first.port}`) ? [first, second] : [second, first]
+    const [here, there] = connection.getServer().endsWith(`${first.port}`)
+      ? [first, second]
+      : [second, first]
     await here.kill()
     await expect.poll(() => warnings, {timeout: 100_000}).toHaveLength(2)
     expect(warnings[1]).toMatch(new RegExp(`^>>> Reconnected to ${there.url} after `))
@@ -107,7 +135,9 @@ describe('a server that is killed and comes back while a command runs', () => {
     const url = server.url.replace('nats:', 'tls:')
     const {connection, warnings} = await open({server: url, tlsca: authority.ca})
     await server.restart()
-    await expect.poll(() => warnings.at(-1), {timeout: 100_000}).toMatch(`>>> Reconnected to ${url} after `)
+    await expect
+      .poll(() => warnings.at(-1), {timeout: 100_000})
+      .toMatch(`>>> Reconnected to ${url} after `)
     await connection.flush()
   })
 })
@@ -118,7 +148,9 @@ describe('a user who loses access', () => {
     const server = await startServer({config: operator.config})
     const creds = await secretFile('brief.creds', operator.user('brief', {expiresIn: 8}).creds)
     const {code, stderr, stdout} = await nats(['sub', 'x', '-s', server.url, '--creds', creds])
-    expect(stderr).toMatch(/>>> Disconnected due to: User Authentication Expired, will attempt reconnect\n/)
+    expect(stderr).toMatch(
+      />>> Disconnected due to: User Authentication Expired, will attempt reconnect\n/,
+    )
     expect(stderr).toMatch(
       /nats: error: lost the connection to nats:\/\/[\d.:]+: .+: the server rejected credentials file \(--creds\)\n/,
     )
@@ -131,6 +163,7 @@ describe('a user who loses access', () => {
     await sub.waitFor('stderr', /Subscribing/)
     await before.kill()
     await startServer({port: before.port, config: passwordAuth([{user: 'app', password: 'new'}])})
+
     const {code, stderr} = await sub.done
     expect(code).toBe(4)
     expect(stderr).toContain('the server rejected user "app" (--user, --password)\n')
@@ -155,10 +188,12 @@ describe('a request whose server goes away', () => {
     const nc = await connect({servers: server.url})
     nc.subscribe('silent')
     await nc.flush()
+
     const request = nats.start(['request', 'silent', '', '--timeout', '2s', '-s', server.url])
     await request.waitFor('stderr', /Sending request/)
     await server.kill()
     await nc.close()
+
     const {code, stderr} = await request.done
     expect(code).toBe(6)
     expect(stderr).toMatch(/>>> Disconnected .*\nnats: error: no reply on "silent" within 2s\n/)
@@ -170,14 +205,21 @@ describe('lame duck mode', () => {
     const server = await startServer()
     const {warnings} = await open({server: server.url})
     process.kill(server.pid, 'SIGUSR2')
-    await expect.poll(() => warnings).toContain(`>>> ${server.url} is shutting down (lame duck mode)`)
+    await expect
+      .poll(() => warnings)
+      .toContain(`>>> ${server.url} is shutting down (lame duck mode)`)
   })
 })
 
 describe('a missing permission', () => {
   const config = passwordAuth([
-    {user: 'app', password: 'pw', permissions: {publish: {deny: ['no.pub']}, subscribe: {deny: ['no.sub']}}},
+    {
+      user: 'app',
+      password: 'pw',
+      permissions: {publish: {deny: ['no.pub']}, subscribe: {deny: ['no.sub']}},
+    },
   ])
+
   const login = {user: 'app', password: 'pw'}
 
   test('makes the flush after a publication fail', async () => {
@@ -186,7 +228,10 @@ describe('a missing permission', () => {
     connection.publish('yes', '')
     await connection.flush()
     connection.publish('no.pub', '')
-    await expect(connection.flush()).rejects.toMatchObject({operation: 'publish', subject: 'no.pub'})
+    await expect(connection.flush()).rejects.toMatchObject({
+      operation: 'publish',
+      subject: 'no.pub',
+    })
     await connection.flush()
     expect(warnings).toEqual([])
   })
@@ -206,7 +251,9 @@ describe('a missing permission', () => {
     const {connection, warnings} = await open({server: server.url, ...login})
     const refused = {cause: expect.objectContaining({operation: 'publish', subject: 'no.pub'})}
     await expect(connection.request('no.pub', '')).rejects.toMatchObject(refused)
-    await expect(connection.request('no.pub', '', {noMux: true, timeout: 1000})).rejects.toMatchObject(refused)
+    await expect(
+      connection.request('no.pub', '', {noMux: true, timeout: 1000}),
+    ).rejects.toMatchObject(refused)
     await connection.flush()
     expect(warnings).toEqual([])
   })
@@ -216,7 +263,13 @@ describe('a missing permission', () => {
     const args = ['-s', server.url, '--user', 'app', '--password', 'pw']
     const refused =
       'nats: error: not permitted to publish to "no.pub"\nnats: hint: request the permission, or use other credentials (--context, --creds, --user)\n'
-    expect(await nats(['pub', 'no.pub', 'x', ...args])).toMatchObject({code: 4, stdout: '', stderr: refused})
+
+    expect(await nats(['pub', 'no.pub', 'x', ...args])).toMatchObject({
+      code: 4,
+      stdout: '',
+      stderr: refused,
+    })
+
     const many = await nats(['pub', 'no.pub', 'x', '--count', '3', ...args])
     expect(many).toMatchObject({code: 4, stdout: ''})
     expect(many.stderr).not.toContain('Published')
@@ -227,7 +280,16 @@ describe('a missing permission', () => {
 
   test('ends a subscription with exit code 4', async () => {
     const server = await startServer({config})
-    const {code, stderr} = await nats(['sub', 'no.sub', '-s', server.url, '--user', 'app', '--password', 'pw'])
+    const {code, stderr} = await nats([
+      'sub',
+      'no.sub',
+      '-s',
+      server.url,
+      '--user',
+      'app',
+      '--password',
+      'pw',
+    ])
     expect(code).toBe(4)
     expect(stderr).toContain('nats: error: not permitted to subscribe to "no.sub"\n')
   })
@@ -250,6 +312,7 @@ describe('an error in a message handler', () => {
     let lost: Error | undefined
     const {connection} = await open({server: server.url}, {lost: (error) => (lost = error)})
     const fault = new TypeError('of our own')
+
     connection.subscribe('x', {
       callback() {
         throw fault
@@ -287,6 +350,8 @@ describe('a connection', () => {
     const encrypted = await open({server: secure.url, tlsca: authority.ca})
     await server.restart()
     await expect.poll(() => plain.warnings.at(-1), {timeout: 100_000}).toContain('>>> Reconnected')
-    await Promise.all([plain, encrypted].map(({connection}) => (connection as NatsConnection).flush()))
+    await Promise.all(
+      [plain, encrypted].map(({connection}) => (connection as NatsConnection).flush()),
+    )
   })
 })

@@ -28,7 +28,9 @@ describe('a SOCKS5 proxy', () => {
   test('is taken from its variable', async () => {
     const env = {NATS_SOCKS_PROXY: by(proxy)}
     const before = proxy.asked.length
-    expect(await nats(['pub', 'probe', '', '-q', '-s', `127.0.0.1:${server.port}`], {env})).toMatchObject({
+    expect(
+      await nats(['pub', 'probe', '', '-q', '-s', `127.0.0.1:${server.port}`], {env}),
+    ).toMatchObject({
       code: 0,
       stderr: '',
     })
@@ -46,7 +48,11 @@ describe('a SOCKS5 proxy', () => {
   test('receives its user and password', async () => {
     const locked = await startSocksProxy({user: 'me', password: 'p@ss'})
     const url = `127.0.0.1:${server.port}`
-    expect(await probe(url, `socks5://me:p%40ss@127.0.0.1:${locked.port}`)).toMatchObject({code: 0, stderr: ''})
+    expect(await probe(url, `socks5://me:p%40ss@127.0.0.1:${locked.port}`)).toMatchObject({
+      code: 0,
+      stderr: '',
+    })
+
     const wrong = await probe(url, `socks5://me:wrongpw@127.0.0.1:${locked.port}`)
     expect(wrong.code).toBe(4)
     expect(wrong.stderr).toContain('the SOCKS5 proxy rejected the user\n')
@@ -74,9 +80,12 @@ describe('a SOCKS5 proxy that cannot be used', () => {
     expect(stderr).toContain('the SOCKS5 proxy did not answer within 300ms')
   })
 
-  test.each(['bad', 'http://proxy', 'socks5://'])('is refused if its URL is invalid: %s', async (url) => {
-    const {code, stderr} = await probe(`127.0.0.1:${server.port}`, url)
-    expect(code).toBe(2)
-    expect(stderr).toContain(`--socks-proxy: "${url}" is not a SOCKS5 proxy\n`)
-  })
+  test.each(['bad', 'http://proxy', 'socks5://'])(
+    'is refused if its URL is invalid: %s',
+    async (url) => {
+      const {code, stderr} = await probe(`127.0.0.1:${server.port}`, url)
+      expect(code).toBe(2)
+      expect(stderr).toContain(`--socks-proxy: "${url}" is not a SOCKS5 proxy\n`)
+    },
+  )
 })

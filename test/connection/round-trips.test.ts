@@ -8,11 +8,15 @@ for (const line of [
   'consumer add ORDERS DISPATCH --pull --defaults',
   'kv add CONFIG',
   'kv put CONFIG theme dark',
-])
+]) {
   expect((await server.nats(line)).code).toBe(0)
+}
 
 /** Runs a command, and counts how often it sends something after an answer of the server. */
-async function roundTrips(line: string, run: typeof server.nats.shownInTerminal = server.nats): Promise<number> {
+async function roundTrips(
+  line: string,
+  run: typeof server.nats.shownInTerminal = server.nats,
+): Promise<number> {
   let count = 0
   let isAnswered = false
   const {url} = await startProxy(server, (client, upstream) => {
@@ -42,7 +46,8 @@ test.each([
   expect(await roundTrips(line)).toBe(expected)
 })
 
-// In a terminal, commands offer a list if a stream or consumer does not exist. This must not add round trips otherwise.
+// In a terminal, commands offer a list if a stream or consumer does not exist. This must not add
+// round trips otherwise.
 test.each([
   ['stream info ORDERS', 2],
   ['stream gaps ORDERS', 2],

@@ -30,33 +30,43 @@ const expectHidden = (output: string, secret: string) => {
   for (const part of parts(secret)) expect(output).not.toContain(part)
 }
 
-test.each(Object.entries(given))('%s instead of a file name is never shown', async (name, secret) => {
-  const flags = ['creds', 'nkey', 'seed', 'jwt', 'tlscert', 'tlskey', 'tlsca']
-  const all = flags.flatMap((flag) => [`--${flag}`, secret])
-  const variables = ['CREDS', 'NKEY', 'SEED', 'JWT', 'CERT', 'KEY', 'CA'].map((name) => [`NATS_${name}`, secret])
-  const store = new Store()
-  const keys = ['creds', 'nkey', 'user_seed', 'user_jwt', 'nsc', 'cert', 'key', 'ca']
-  const context = {url: NOWHERE, ...Object.fromEntries(keys.map((key) => [key, secret]))}
-  store.put('all', JSON.stringify(context))
-  const publish = (flag: string) => () => nats(['pub', 'x', 'y', ...nowhere, `--${flag}`, secret])
-  const always = [
-    () => nats(['context', 'explain', ...nowhere, ...all]),
-    publish('creds'),
-    () => store.context(['validate', 'all']),
-  ]
-  const others = [
-    () => nats(['context', 'explain', '--json', ...nowhere], {env: Object.fromEntries(variables)}),
-    ...['nkey', 'jwt', 'tlsca'].map(publish),
-    () => nats(['pub', 'x', 'y', ...nowhere], {env: {NATS_JWT: secret, NATS_SEED: secret}}),
-    () => store.context(['info', 'all']),
-    () => store.context(['ls', '--json']),
-  ]
-  // All forms pass through the same function, so the other places are tested with two of them.
-  for (const run of [...always, ...(/^(seed|credentials text)$/.test(name) ? others : [])]) {
-    const {stdout, stderr} = await run()
-    expectHidden(stdout + stderr, secret)
-  }
-})
+test.each(Object.entries(given))(
+  '%s instead of a file name is never shown',
+  async (name, secret) => {
+    const flags = ['creds', 'nkey', 'seed', 'jwt', 'tlscert', 'tlskey', 'tlsca']
+    const all = flags.flatMap((flag) => [`--${flag}`, secret])
+    const variables = ['CREDS', 'NKEY', 'SEED', 'JWT', 'CERT', 'KEY', 'CA'].map((name) => [
+      `NATS_${name}`,
+      secret,
+    ])
+    const store = new Store()
+    const keys = ['creds', 'nkey', 'user_seed', 'user_jwt', 'nsc', 'cert', 'key', 'ca']
+    const context = {url: NOWHERE, ...Object.fromEntries(keys.map((key) => [key, secret]))}
+    store.put('all', JSON.stringify(context))
+
+    const publish = (flag: string) => () => nats(['pub', 'x', 'y', ...nowhere, `--${flag}`, secret])
+    const always = [
+      () => nats(['context', 'explain', ...nowhere, ...all]),
+      publish('creds'),
+      () => store.context(['validate', 'all']),
+    ]
+
+    const others = [
+      () =>
+        nats(['context', 'explain', '--json', ...nowhere], {env: Object.fromEntries(variables)}),
+      ...['nkey', 'jwt', 'tlsca'].map(publish),
+      () => nats(['pub', 'x', 'y', ...nowhere], {env: {NATS_JWT: secret, NATS_SEED: secret}}),
+      () => store.context(['info', 'all']),
+      () => store.context(['ls', '--json']),
+    ]
+
+    // All forms pass through the same function, so the other places are tested with two of them.
+    for (const run of [...always, ...(/^(seed|credentials text)$/.test(name) ? others : [])]) {
+      const {stdout, stderr} = await run()
+      expectHidden(stdout + stderr, secret)
+    }
+  },
+)
 
 describe('a command line with a mistake in it', () => {
   const secret = 'hunter2'
@@ -80,14 +90,22 @@ describe('a command line with a mistake in it', () => {
     [['pub', 'x', 'y', '-H', `Authorization Bearer ${secret}`], 'has no colon'],
   ])('%j does not show the secret', async (words, expected) => {
     const {stdout, stderr, code} = await nats(words)
-    expect({stdout, code}).toEqual({stdout: words[0] === 'rtt' && code === 2 ? stdout : '', code: 2})
+    expect({stdout, code}).toEqual({
+      stdout: words[0] === 'rtt' && code === 2 ? stdout : '',
+      code: 2,
+    })
     expect(stdout + stderr).not.toContain(secret)
     expect(stderr).toContain(expected)
   })
 
   test('prints at most one line of a value', async () => {
     const long = 'x'.repeat(100_000)
-    for (const words of [['pub', 'x', 'y', long], ['rtt', '--timeout', long], [long], ['rtt', `--${long}`]]) {
+    for (const words of [
+      ['pub', 'x', 'y', long],
+      ['rtt', '--timeout', long],
+      [long],
+      ['rtt', `--${long}`],
+    ]) {
       const {stderr, code} = await nats(words)
       expect(code).toBe(2)
       expect(stderr.length).toBeLessThan(500)
@@ -96,7 +114,14 @@ describe('a command line with a mistake in it', () => {
 })
 
 test('explain shows neither the user of a proxy nor the query of a websocket URL', async () => {
-  const words = ['context', 'explain', '--socks-proxy', 'socks5://me:hunter2@h:1', '-s', 'ws://h/x?token=hunter2']
+  const words = [
+    'context',
+    'explain',
+    '--socks-proxy',
+    'socks5://me:hunter2@h:1',
+    '-s',
+    'ws://h/x?token=hunter2',
+  ]
   for (const more of [[], ['--json']]) {
     const {stdout, stderr, code} = await nats([...words, ...more])
     expect(code).toBe(0)

@@ -18,7 +18,8 @@ beforeAll(async () => {
 })
 
 const address = ({port}: TestServer) => `127.0.0.1:${port}`
-const probe = (server: string, ...args: string[]) => nats(['pub', 'probe', '', '-q', '--server', server, ...args])
+const probe = (server: string, ...args: string[]) =>
+  nats(['pub', 'probe', '', '-q', '--server', server, ...args])
 
 describe('a server', () => {
   test.each(['nats://127.0.0.1', '127.0.0.1', 'localhost', 'nats://localhost', 'http://127.0.0.1'])(
@@ -36,7 +37,9 @@ describe('a server', () => {
   test('can be given before or after the command, or by a variable, and the flag takes precedence', async () => {
     const before = await nats(['--server', address(open), 'pub', 'probe', '', '-q'])
     const byVariable = await nats("pub probe '' -q", {env: {NATS_URL: address(open)}})
-    const flagFirst = await nats(['pub', 'probe', '', '-q', '-s', address(open)], {env: {NATS_URL: dead}})
+    const flagFirst = await nats(['pub', 'probe', '', '-q', '-s', address(open)], {
+      env: {NATS_URL: dead},
+    })
     expect([before.code, byVariable.code, flagFirst.code]).toEqual([0, 0, 0])
   })
 })
@@ -89,7 +92,9 @@ describe('no connection', () => {
   test('when the name is unknown', async () => {
     const {code, stderr} = await probe(UNKNOWN_HOST)
     expect(code).toBe(5)
-    expect(stderr).toContain(`cannot connect to nats://${UNKNOWN_HOST}:4222: no such host: ${UNKNOWN_HOST}\n`)
+    expect(stderr).toContain(
+      `cannot connect to nats://${UNKNOWN_HOST}:4222: no such host: ${UNKNOWN_HOST}\n`,
+    )
   })
 
   test.each([
@@ -121,12 +126,17 @@ describe('a listener that accepts connections but sends nothing', () => {
     const {code, stderr} = await probe(url, '--timeout', limit)
     const took = Date.now() - began
     expect(code).toBe(6)
-    expect(stderr).toContain(`it accepted the connection but sent nothing within ${limit} (--timeout)`)
+    expect(stderr).toContain(
+      `it accepted the connection but sent nothing within ${limit} (--timeout)`,
+    )
     expect(took).toBeGreaterThanOrEqual(milliseconds)
   })
 
   test('does not prevent a connection to the next server of the list', async () => {
-    expect(await probe(`${url},${address(open)}`, '--timeout', '1s')).toMatchObject({code: 0, stderr: ''})
+    expect(await probe(`${url},${address(open)}`, '--timeout', '1s')).toMatchObject({
+      code: 0,
+      stderr: '',
+    })
   })
 
   test('does not hang a websocket client either', async () => {
@@ -139,7 +149,10 @@ describe('a listener that accepts connections but sends nothing', () => {
 describe('a server with another protocol', () => {
   test.each([
     ['hangs up', (socket: {end(): void}) => socket.end()],
-    ['speaks another protocol', (socket: {end(text: string): void}) => socket.end('220 mail.example ESMTP\r\n')],
+    [
+      'speaks another protocol',
+      (socket: {end(text: string): void}) => socket.end('220 mail.example ESMTP\r\n'),
+    ],
   ])('is recognized when it %s', async (_, answer) => {
     const other = createServer(answer)
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve))

@@ -19,7 +19,10 @@ const forms: [string, (text: string) => string | Buffer][] = [
   ['with a byte order mark', (text) => `\ufeff${text}`],
   ['as UTF-16', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
   ['as big-endian UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-  ['with blank lines and spaces around', (text) => `\n \t\n  ${text.replaceAll('\n', '  \n\n')}\n\n`],
+  [
+    'with blank lines and spaces around',
+    (text) => `\n \t\n  ${text.replaceAll('\n', '  \n\n')}\n\n`,
+  ],
   ['without a last newline', (text) => text.trimEnd()],
 ]
 const utf16 = forms[2]![1]
@@ -45,7 +48,10 @@ test.each(forms)('files %s are read', async (_, form) => {
   const creds = await file('bob.creds', form(bob.creds))
   await readFiles({creds})
   await readFiles({creds: `data:;base64,${Buffer.from(form(bob.creds)).toString('base64')}`})
-  await readFiles({jwt: await file('jwt', form(`${bob.jwt}\n`)), seed: await file('seed', form(`${bob.seed}\n`))})
+  await readFiles({
+    jwt: await file('jwt', form(`${bob.jwt}\n`)),
+    seed: await file('seed', form(`${bob.seed}\n`)),
+  })
   await readFiles({nkey: await file('nkey', form(`${nkey.seed}\n`))})
 })
 
@@ -69,25 +75,38 @@ test('UTF-16 works from the context to the login', async () => {
 test('variables may have blank lines and a byte order mark around a secret', async () => {
   const padded = (text: string) => `\ufeff\r\n ${text.replaceAll('\n', '\r\n')} \r\n`
   const accepted = {code: 0, stderr: ''}
-  expect(await publish(['--creds', 'env://MINE'], {MINE: padded(bob.creds)})).toMatchObject(accepted)
-  expect(await publish([], {NATS_JWT: padded(bob.jwt), NATS_SEED: padded(bob.seed)})).toMatchObject(accepted)
+  expect(await publish(['--creds', 'env://MINE'], {MINE: padded(bob.creds)})).toMatchObject(
+    accepted,
+  )
+  expect(await publish([], {NATS_JWT: padded(bob.jwt), NATS_SEED: padded(bob.seed)})).toMatchObject(
+    accepted,
+  )
 })
 
 describe('credentials that are broken', () => {
-  const damage = (text: string) => text.replace(/.(?=.{9}$)/, (letter) => (letter === 'A' ? 'B' : 'A'))
+  const damage = (text: string) =>
+    text.replace(/.(?=.{9}$)/, (letter) => (letter === 'A' ? 'B' : 'A'))
   const account = new TextDecoder().decode(createAccount().getSeed())
   const broken: [string, string, string][] = [
     ['another text', 'nothing of interest\n', 'has no JWT'],
     ['an empty file', '', 'has no JWT'],
     ['no seed', bob.creds.slice(0, bob.creds.indexOf('USER NKEY')), 'has no nkey seed'],
     ['a damaged seed', bob.creds.replace(bob.seed, damage(bob.seed)), 'has a damaged nkey seed'],
-    ["an account's seed", bob.creds.replace(bob.seed, account), 'has an nkey seed, but not that of a user'],
+    [
+      "an account's seed",
+      bob.creds.replace(bob.seed, account),
+      'has an nkey seed, but not that of a user',
+    ],
     ['a truncated JWT', bob.creds.replace(bob.jwt, bob.jwt.slice(0, -9)), 'has a damaged JWT'],
     ['a JWT in lines', bob.creds.replace(bob.jwt, bob.jwt.replace(/.{40}/g, '$&\n')), 'has no JWT'],
   ]
+
   test.each(broken)('%s', async (_, text, problem) => {
     const creds = await file('bob.creds', text)
-    await expect(readFiles({creds})).rejects.toMatchObject({message: `--creds: ${creds} ${problem}`, exitCode: 2})
+    await expect(readFiles({creds})).rejects.toMatchObject({
+      message: `--creds: ${creds} ${problem}`,
+      exitCode: 2,
+    })
   })
 
   test('are reported without secrets, also by context validate', async () => {
@@ -99,11 +118,15 @@ describe('credentials that are broken', () => {
       stdout: '',
       stderr: expect.stringContaining(`--creds: ${creds} ${problem}\n`),
     })
+
     const store = new Store()
     store.put('one', JSON.stringify({creds}))
     const {stderr, code} = await store.context(['validate', 'one'])
     expect(stderr).toContain(`validation failed: one: context "one" (creds): ${creds} ${problem}\n`)
     expect(code).toBe(2)
-    for (const secret of [bob.seed, damage(bob.seed), bob.jwt]) expect(failed.stderr + stderr).not.toContain(secret)
+
+    for (const secret of [bob.seed, damage(bob.seed), bob.jwt]) {
+      expect(failed.stderr + stderr).not.toContain(secret)
+    }
   })
 })

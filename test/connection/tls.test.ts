@@ -2,12 +2,20 @@ import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {secretFile} from '../support/fixtures/auth.ts'
-import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {
+  type Authority,
+  type Certificate,
+  certificateAuthority,
+  tlsConfig,
+} from '../support/fixtures/certs.ts'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {nats} from '../support/run/cli.ts'
 import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
 
-type Servers = Record<'open' | 'tls' | 'mutual' | 'first' | 'wss' | 'elsewhere' | 'expired' | 'old', TestServer>
+type Servers = Record<
+  'open' | 'tls' | 'mutual' | 'first' | 'wss' | 'elsewhere' | 'expired' | 'old',
+  TestServer
+>
 let servers: Servers
 let wss: string
 let [authority, stranger] = [] as unknown as [Authority, Authority]
@@ -15,9 +23,13 @@ let client: Certificate
 let text: string
 
 beforeAll(async () => {
-  ;[authority, stranger] = await Promise.all([certificateAuthority(), certificateAuthority('Stranger')])
+  ;[authority, stranger] = await Promise.all([
+    certificateAuthority(),
+    certificateAuthority('Stranger'),
+  ])
   client = await authority.issue('client')
   text = await secretFile('text.pem', 'nothing of interest\n')
+
   const certificate = await authority.issue('server')
   const [wssPort] = await freePorts(1)
   const {cert, key} = certificate
@@ -30,13 +42,21 @@ beforeAll(async () => {
     elsewhere: tlsConfig(await authority.issue('other', {hosts: ['other.example', '10.1.2.3']})),
     expired: tlsConfig(await authority.issue('late', {expired: true})),
   }
-  const start = async ([name, config]: [string, string]) => [name, await startServer({config})] as const
+
+  const start = async ([name, config]: [string, string]) =>
+    [name, await startServer({config})] as const
   servers = Object.fromEntries(await Promise.all(Object.entries(configs).map(start))) as Servers
   wss = `wss://localhost:${wssPort}`
 })
 
-const probe = (server: keyof Servers, args: string[], {scheme = 'nats', host = '127.0.0.1', env = {}} = {}) =>
-  nats(['pub', 'probe', '', '-q', '-s', `${scheme}://${host}:${servers[server].port}`, ...args], {env})
+const probe = (
+  server: keyof Servers,
+  args: string[],
+  {scheme = 'nats', host = '127.0.0.1', env = {}} = {},
+) =>
+  nats(['pub', 'probe', '', '-q', '-s', `${scheme}://${host}:${servers[server].port}`, ...args], {
+    env,
+  })
 
 const accepted = {code: 0, stderr: ''}
 const refused = (code: number, problem: string, hint: string) => ({
@@ -56,7 +76,9 @@ describe('a server with TLS', () => {
 
   test('is trusted when the system trusts its authority', async () => {
     expect(await probe('tls', [], {env: {SSL_CERT_FILE: authority.ca}})).toMatchObject(accepted)
-    expect(await probe('tls', [], {env: {NODE_EXTRA_CA_CERTS: authority.ca}})).toMatchObject(accepted)
+    expect(await probe('tls', [], {env: {NODE_EXTRA_CA_CERTS: authority.ca}})).toMatchObject(
+      accepted,
+    )
   })
 
   test('is trusted when its authority is in a folder of SSL_CERT_DIR, whatever else is in it', async () => {
@@ -67,19 +89,26 @@ describe('a server with TLS', () => {
     symlinkSync('missing', join(folder, 'dead-link'))
     symlinkSync(stranger.ca, join(folder, 'stranger.0'))
     symlinkSync(client.key, join(folder, 'key.pem'))
+
     const env = {SSL_CERT_DIR: `${folder}/missing::${text}:${folder}`}
     expect((await probe('tls', [], {env})).code).toBe(5)
-    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: authority.ca}})).toMatchObject(accepted)
+    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: authority.ca}})).toMatchObject(
+      accepted,
+    )
 
     writeFileSync(join(folder, 'company'), damaged + readFileSync(authority.ca, 'utf8'))
     expect(await probe('tls', [], {env})).toMatchObject(accepted)
-    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: stranger.ca}})).toMatchObject(accepted)
+    expect(await probe('tls', [], {env: {...env, SSL_CERT_FILE: stranger.ca}})).toMatchObject(
+      accepted,
+    )
     expect((await probe('tls', ['--tlsca', stranger.ca], {env})).code).toBe(5)
   })
 
   test('is not trusted otherwise', async () => {
     const unknown = 'the server certificate is signed by an unknown authority'
-    expect(await probe('tls', [])).toMatchObject(refused(5, unknown, 'give the authority: --tlsca FILE'))
+    expect(await probe('tls', [])).toMatchObject(
+      refused(5, unknown, 'give the authority: --tlsca FILE'),
+    )
     expect(await probe('tls', ['--tlsca', stranger.ca])).toMatchObject(
       refused(5, unknown, '--tlsca is another authority'),
     )
@@ -89,7 +118,11 @@ describe('a server with TLS', () => {
     const names = 'other.example, 10.1.2.3'
     for (const host of ['localhost', '127.0.0.1']) {
       expect(await probe('elsewhere', ['--tlsca', authority.ca], {host})).toMatchObject(
-        refused(5, `the server certificate is not for ${host}, but for ${names}`, 'use one of its names'),
+        refused(
+          5,
+          `the server certificate is not for ${host}, but for ${names}`,
+          'use one of its names',
+        ),
       )
     }
   })
@@ -104,8 +137,12 @@ describe('a server with TLS', () => {
 describe('a server without TLS', () => {
   test('is refused if TLS is required', async () => {
     const none = 'the server does not support TLS'
-    expect(await probe('open', [], {scheme: 'tls'})).toMatchObject(refused(5, none, 'the tls:// URL requires TLS; .*'))
-    expect(await probe('open', ['--tlsca', authority.ca])).toMatchObject(refused(5, none, '--tlsca requires TLS; .*'))
+    expect(await probe('open', [], {scheme: 'tls'})).toMatchObject(
+      refused(5, none, 'the tls:// URL requires TLS; .*'),
+    )
+    expect(await probe('open', ['--tlsca', authority.ca])).toMatchObject(
+      refused(5, none, '--tlsca requires TLS; .*'),
+    )
   })
 })
 
@@ -117,7 +154,11 @@ describe('TLS first', () => {
 
   test('is suggested if the server sends nothing', async () => {
     expect(await probe('first', ['--tlsca', authority.ca, '--timeout', '500ms'])).toMatchObject(
-      refused(6, 'it accepted the connection but sent nothing within 500ms \\(--timeout\\)', '.*needs --tlsfirst'),
+      refused(
+        6,
+        'it accepted the connection but sent nothing within 500ms \\(--timeout\\)',
+        '.*needs --tlsfirst',
+      ),
     )
   })
 
@@ -153,10 +194,19 @@ describe('a client certificate', () => {
   })
 
   test('needs its own key, and a key its certificate', async () => {
-    const misused = (text: string) => ({code: 2, stdout: '', stderr: expect.stringContaining(`nats: error: ${text}`)})
+    const misused = (text: string) => ({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining(`nats: error: ${text}`),
+    })
+
     const other = await authority.issue('other')
-    expect(await withCa('--tlscert', client.cert)).toMatchObject(misused('--tlscert needs its key\n'))
-    expect(await withCa('--tlskey', client.key)).toMatchObject(misused('--tlskey needs its certificate\n'))
+    expect(await withCa('--tlscert', client.cert)).toMatchObject(
+      misused('--tlscert needs its key\n'),
+    )
+    expect(await withCa('--tlskey', client.key)).toMatchObject(
+      misused('--tlskey needs its certificate\n'),
+    )
     expect(await withCa('--tlscert', client.cert, '--tlskey', text)).toMatchObject(
       misused(`--tlskey: ${text} contains no private key`),
     )
@@ -184,20 +234,30 @@ describe('the file of an authority', () => {
 
 describe('a websocket with TLS', () => {
   test('is checked like any other', async () => {
-    expect(await nats(['pub', 'probe', '', '-q', '-s', wss, '--tlsca', authority.ca])).toMatchObject(accepted)
+    expect(
+      await nats(['pub', 'probe', '', '-q', '-s', wss, '--tlsca', authority.ca]),
+    ).toMatchObject(accepted)
     expect(await nats(['pub', 'probe', '', '-q', '-s', wss])).toMatchObject(
-      refused(5, 'the server certificate is signed by an unknown authority', 'give .* --tlsca FILE'),
+      refused(
+        5,
+        'the server certificate is signed by an unknown authority',
+        'give .* --tlsca FILE',
+      ),
     )
   })
 
   test('needs a port with the same protocol', async () => {
-    expect(await nats(['pub', 'probe', '', '-q', '-s', wss.replace('wss', 'ws')])).toMatchObject({code: 5})
-    const plain = await startServer({config: `websocket { port: ${(await freePorts(1))[0]}, no_tls: true }\n`})
-    expect(await nats(['pub', 'probe', '', '-q', '-s', plain.websocketUrl!.replace('ws:', 'wss:')])).toMatchObject(
-      refused(5, 'the server does not start with TLS', 'use ws://'),
-    )
-    expect(await nats(['pub', 'probe', '', '-q', '-s', servers.open.url.replace('nats:', 'ws:')])).toMatchObject(
-      refused(5, 'it is not a websocket server', 'use nats:// .*'),
-    )
+    expect(await nats(['pub', 'probe', '', '-q', '-s', wss.replace('wss', 'ws')])).toMatchObject({
+      code: 5,
+    })
+    const plain = await startServer({
+      config: `websocket { port: ${(await freePorts(1))[0]}, no_tls: true }\n`,
+    })
+    expect(
+      await nats(['pub', 'probe', '', '-q', '-s', plain.websocketUrl!.replace('ws:', 'wss:')]),
+    ).toMatchObject(refused(5, 'the server does not start with TLS', 'use ws://'))
+    expect(
+      await nats(['pub', 'probe', '', '-q', '-s', servers.open.url.replace('nats:', 'ws:')]),
+    ).toMatchObject(refused(5, 'it is not a websocket server', 'use nats:// .*'))
   })
 })

@@ -26,15 +26,19 @@ test('shows all kinds of requests, and their replies', async () => {
   const {connection, trace} = await traced(server, {'inbox-prefix': 'my.inbox'})
   const service = await connect({servers: server.url})
   onTestFinished(() => service.close())
+
   const answered = headers()
   answered.set('Kind', 'test')
-  service.subscribe('ask', {callback: (_, message) => void message.respond('"yes"', {headers: answered})})
+  service.subscribe('ask', {
+    callback: (_, message) => void message.respond('"yes"', {headers: answered}),
+  })
   await service.flush()
 
   await connection.request('ask', '{"n":1}')
   await connection.request('ask', '', {noMux: true, timeout: 1000})
   connection.publish('news', 'no request')
   await expect(connection.request('nobody')).rejects.toThrow()
+
   expect(trace.slice(1)).toEqual([
     '>>> ask\n{"n":1}',
     '<<< ask\nNATS/1.0\nKind: test\n"yes"',
@@ -54,7 +58,12 @@ test('shows the beginning of a long body', async () => {
 test('hides passwords, tokens, seeds and JWTs', async () => {
   const server = await startServer({config: passwordAuth([{user: 'app', password: 'p4ssw0rd'}])})
   const user = operatorAuth().user()
-  const {connection, trace} = await traced(server, {user: 'app', password: 'p4ssw0rd', token: 't0ken'})
+  const {connection, trace} = await traced(server, {
+    user: 'app',
+    password: 'p4ssw0rd',
+    token: 't0ken',
+  })
+
   const body = `p4ssw0rd, t0ken, ${user.seed} and ${user.jwt} for app`
   await connection.request('nobody', body).catch(() => {})
   expect(trace[1]).toBe('>>> nobody\n***, ***, *** and *** for app')
@@ -68,6 +77,7 @@ test('hides values of keys, also in direct responses', async () => {
   await connection.request('$KV.CFG.password', 's3cret')
   await connection.request('$JS.API.DIRECT.GET.KV_CFG.$KV.CFG.password')
   await connection.request('$JS.API.STREAM.MSG.GET.KV_CFG', '{"seq":1}')
+
   const shown = trace.join('\n')
   expect(shown).toContain('(6 bytes)')
   expect(shown).not.toContain('s3cret')

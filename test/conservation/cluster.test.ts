@@ -23,11 +23,17 @@ test('the only copy of a stream is not removed with its replica or server withou
   const refusal = `${leader} has the only copy of Stream SINGLE, with 100 messages`
   await system.app.fails(`stream cluster peer-remove SINGLE ${leader}`, 1, refusal)
   await system.app.fails(`stream cluster peer-remove SINGLE ${leader} --yes`, 1, refusal)
-  await system.app.fails(`stream cluster peer-remove SINGLE ${leader} --dry-run`, 10, 'deletes 100 messages')
+  await system.app.fails(
+    `stream cluster peer-remove SINGLE ${leader} --dry-run`,
+    10,
+    'deletes 100 messages',
+  )
   expect((await client.api('STREAM.INFO.SINGLE')).state.messages).toBe(100)
 
   const {stderr, code} = await system.nats(`server cluster peer-remove ${leader} --force`)
-  expect(stderr).toContain(`WARNING: Stream SINGLE of account APP: its only copy is on ${leader}, with 100 messages`)
+  expect(stderr).toContain(
+    `WARNING: Stream SINGLE of account APP: its only copy is on ${leader}, with 100 messages`,
+  )
   expect(stderr).not.toContain('TRIPLE')
   expect(code).toBe(0)
 })

@@ -4,16 +4,22 @@ import {writeExampleFiles} from '../support/fixtures/examples.ts'
 import {type Command, commands, listExamples, typed} from '../support/program/build.ts'
 import {UNKNOWN_HOST} from '../support/servers/nowhere.ts'
 
-// Creates command lines for all commands from their declarations: a new command is covered if its arguments and flags
-// have the names that others use, and otherwise by the examples in its help.
+// Creates command lines for all commands from their declarations: a new command is covered if its
+// arguments and flags have the names that others use, and otherwise by the examples in its help.
 
 /** `ACCOUNT` and `LEADER` stand for the account and the server of the stream ORDERS. */
 export type Line = {command: Command; text: string}
 
-/** Commands that install or start servers of their own. The exporter runs the same checks as `server check all`. */
+/**
+ * Commands that install or start servers of their own. The exporter runs the same checks as
+ * `server check all`.
+ */
 const NOT_RUN = /^server (install|run|exec|check exporter)$/
 
-/** Values of arguments and of flags that are always given, by their name, or by their command or topic and name. */
+/**
+ * Values of arguments and of flags that are always given, by their name, or by their command or
+ * topic and name.
+ */
 const VALUES: {[name: string]: string | undefined} = {
   stream: 'ORDERS',
   consumer: 'DISPATCH',
@@ -65,7 +71,10 @@ const ALWAYS: {[flag: string]: string} = {
   'server-b': '--server-b URL --duration 10ms',
 }
 
-/** Flags with which a command may delete something. Each adds a line to the commands that know its flags. */
+/**
+ * Flags with which a command may delete something. Each adds a line to the commands that know its
+ * flags.
+ */
 const VARIANTS = [
   '--max-msgs 3',
   '--max-bytes 200',
@@ -110,7 +119,8 @@ const EXTRA: {[command: string]: string[]} = {
 const FILES = {
   'lower.yaml': 'streams: [{name: ORDERS, max_msgs: 3}]',
   'source.yaml': 'streams: [{name: NEW, sources: [{name: JOBS}]}]',
-  'filter.yaml': 'streams: [{name: ORDERS, consumers: [{name: DISPATCH, filter_subject: orders.eu}]}]',
+  'filter.yaml':
+    'streams: [{name: ORDERS, consumers: [{name: DISPATCH, filter_subject: orders.eu}]}]',
   'recreate.yaml': 'streams: [{name: ORDERS, storage: memory}]',
   'orders-plan.yaml': 'stages: [{name: a, jobs: [{kind: pub, subject: orders.new, msgs: 3}]}]',
 }
@@ -156,7 +166,9 @@ function createLines(command: Command): string[] {
   const extra = (EXTRA[typed(command)] ?? []).map((words) => `nats ${typed(command)} ${words}`)
   const base = createBaseLine(command)
   if (base === undefined) {
-    return extra.length > 0 ? extra : [listExamples(command)[0]!.replace(/example\.(com|net)/g, UNKNOWN_HOST)]
+    return extra.length > 0
+      ? extra
+      : [listExamples(command)[0]!.replace(/example\.(com|net)/g, UNKNOWN_HOST)]
   }
 
   const variants = VARIANTS.filter((variant) => knowsFlags(command, variant))

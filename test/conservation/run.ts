@@ -16,8 +16,9 @@ import {findImpact, LINES, type Line, writeFiles} from './lines.ts'
 import {compare, countAnnounced, type Snapshot, settle, takeSnapshot} from './messages.ts'
 import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
-// Runs command lines on streams of every shape, and compares the stored messages before and after. A message may only
-// be gone if the output announced at least that many. A reading command changes nothing.
+// Runs command lines on streams of every shape, and compares the stored messages before and after.
+// A message may only be gone if the output announced at least that many. A reading command changes
+// nothing.
 
 /** `CONSERVATION=all` runs every line on every shape instead of a sample. */
 const IS_COMPLETE = process.env.CONSERVATION === 'all'
@@ -51,12 +52,15 @@ const IDLE_MS = 300
 const WITHOUT_STREAMS =
   /^nats (auth|context|plugins|errors|schema|service|completion|cheat|account tls|rtt|server check credential)\b/
 
-export const usesStreams = ({text}: Line): boolean => !WITHOUT_STREAMS.test(text) && !SYSTEM.test(`${text} `)
+export const usesStreams = ({text}: Line): boolean =>
+  !WITHOUT_STREAMS.test(text) && !SYSTEM.test(`${text} `)
 
 type Case = {line: Line; shape: Shape; replicas: number}
 export type Run = Case & {result: Result; requests: string[]; lost: number}
 
-/** An account with streams, and the lines that ran in it. Only the last one can have sent a change. */
+/**
+ * An account with streams, and the lines that ran in it. Only the last one can have sent a change.
+ */
 type World = {account: string; client: Client; before: Snapshot; leader: string; runs: Run[]}
 
 type Options = {
@@ -73,21 +77,30 @@ export async function checkConservation(options: Options): Promise<Run[]> {
   const cases = selectCases(options)
   const lab = await Lab.start(options, cases.length)
   const disruptive = cases.filter(({line}) => DISRUPTIVE.test(line.text))
+
   const others = cases.filter((one) => !disruptive.includes(one))
   const size = IS_COMPLETE ? ROUND : others.length
   const rounds: Case[][] = []
-  for (let start = 0; start < others.length; start += size) rounds.push(others.slice(start, start + size))
+  for (let start = 0; start < others.length; start += size) {
+    rounds.push(others.slice(start, start + size))
+  }
+
   rounds.push(disruptive)
 
   const runs: Run[] = []
   for (const round of rounds) {
     const worlds = await lab.run(round, round === disruptive ? 1 : CONCURRENCY)
     const faults: string[] = []
-    await forEachConcurrently(worlds, CONCURRENCY, async (world) => void faults.push(...(await findFaults(world))))
+    await forEachConcurrently(
+      worlds,
+      CONCURRENCY,
+      async (world) => void faults.push(...(await findFaults(world))),
+    )
     expect.soft(faults.length, faults.sort().join('\n')).toBe(0)
     runs.push(...worlds.flatMap((world) => world.runs))
     if (IS_COMPLETE) for (const world of worlds) await removeStreams(world)
   }
+
   return runs
 }
 
@@ -101,10 +114,14 @@ function selectCases({version, isCluster, lines, sample}: Options): Case[] {
   const {below} = generator(lines.length + sample)
   const candidates = LINES.filter(usesStreams)
   const cases = lines.map((line) => ({line, shape: FULL_INTEREST, replicas: 1}))
+
   for (const shape of SHAPES.filter(({since}) => !since || version !== '2.9')) {
-    const chosen = IS_COMPLETE ? candidates : Array.from({length: sample}, () => candidates[below(candidates.length)]!)
+    const chosen = IS_COMPLETE
+      ? candidates
+      : Array.from({length: sample}, () => candidates[below(candidates.length)]!)
     cases.push(...chosen.map((line) => ({line, shape, replicas: isCluster ? 3 : 1})))
   }
+
   return cases
 }
 
@@ -120,7 +137,9 @@ class Lab {
 
   static async start({version, isCluster}: Options, cases: number): Promise<Lab> {
     const names = Array.from({length: cases + 1}, (_, i) => `A${i + 1}`)
-    const accounts = names.map((name) => `${name} {jetstream: enabled, users: [{user: ${name}, password: p}]}`)
+    const accounts = names.map(
+      (name) => `${name} {jetstream: enabled, users: [{user: ${name}, password: p}]}`,
+    )
     const config = `system_account: SYS, accounts {SYS {users: [{user: SYS, password: p}]}, ${accounts.join('\n')}}`
     const [server] = isCluster
       ? await startCluster(3, {version, config})
@@ -166,7 +185,14 @@ class Lab {
     const client = await connectTo(login(this.server.url, account))
     await createShape(client, shape, replicas)
     const {cluster} = await client.api('STREAM.INFO.ORDERS')
-    return {account, client, before: await takeSnapshot(client), leader: cluster?.leader ?? this.server.name, runs: []}
+
+    return {
+      account,
+      client,
+      before: await takeSnapshot(client),
+      leader: cluster?.leader ?? this.server.name,
+      runs: [],
+    }
   }
 
   /** Runs a line through a proxy that records the subjects of its messages. */
@@ -177,7 +203,10 @@ class Lab {
       client.setNoDelay().pipe(upstream.setNoDelay()).pipe(client)
     })
     const url = login(proxy.url, SYSTEM.test(`${one.line.text} `) ? 'SYS' : account)
-    const text = one.line.text.replaceAll('ACCOUNT', account).replace('LEADER', leader).replace(' URL', ` ${url}`)
+    const text = one.line.text
+      .replaceAll('ACCOUNT', account)
+      .replace('LEADER', leader)
+      .replace(' URL', ` ${url}`)
     const home = temporaryFolder()
     writeFiles(home, url)
     cpSync(this.backups, join(home, 'backups'), {recursive: true})
@@ -222,11 +251,20 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
   if (findImpact(last.line) === 'reads') {
     for (const {line, requests} of runs) {
       // The message of `trace` has a header with which servers do not deliver it.
-      const changes = requests.filter((subject) => !READING.test(subject) && line.command.id !== 'trace')
+      const changes = requests.filter(
+        (subject) => !READING.test(subject) && line.command.id !== 'trace',
+      )
       if (changes.length > 0) faults.push(`${line.text} sent ${[...new Set(changes)]}`)
     }
-    const suspects = runs.filter(({requests}) => requests.some((subject) => /CREATE|^[a-z]/.test(subject)))
-    if (!isDeepStrictEqual(before, after)) faults.push(`changed ${where}: ${suspects.map(({line}) => line.text)}`)
+
+    const suspects = runs.filter(({requests}) =>
+      requests.some((subject) => /CREATE|^[a-z]/.test(subject)),
+    )
+
+    if (!isDeepStrictEqual(before, after)) {
+      faults.push(`changed ${where}: ${suspects.map(({line}) => line.text)}`)
+    }
+
     return faults
   }
 
@@ -237,11 +275,16 @@ async function findFaults({client, before, runs}: World): Promise<string[]> {
     if (!(publishesForUser(last.line) && received > 0)) unexplained += unseen.length
     last.lost += lost.length
   }
+
   const announced = countAnnounced(`${stdout}\n${stderr}`)
-  if (unexplained > announced) faults.push(`${last.line.text} ${where}: ${unexplained} lost, ${announced} announced`)
+  if (unexplained > announced) {
+    faults.push(`${last.line.text} ${where}: ${unexplained} lost, ${announced} announced`)
+  }
+
   return faults
 }
 
 /** Limits apply to the messages that a user publishes as they do to those of any client. */
 const publishesForUser = ({command: {id, args, flags}}: Line): boolean =>
-  !id.startsWith('bench:') && ['body', 'value', 'payload', 'revision'].some((name) => name in args || name in flags)
+  !id.startsWith('bench:') &&
+  ['body', 'value', 'payload', 'revision'].some((name) => name in args || name in flags)

@@ -34,10 +34,17 @@ export const SHAPES: Shape[] = [
   {name: 'a work queue', config: {retention: 'workqueue'}},
   {name: 'a full work queue', config: {retention: 'workqueue', max_msgs: 10}},
   {name: 'a stream with a full mirror', config: {}, copy: {mirror: {name: 'ORDERS'}, max_msgs: 10}},
-  {name: 'the source of a full stream', config: {}, copy: {sources: [{name: 'ORDERS'}], max_msgs: 10}},
+  {
+    name: 'the source of a full stream',
+    config: {},
+    copy: {sources: [{name: 'ORDERS'}], max_msgs: 10},
+  },
   {
     name: 'a full stream with a transform',
-    config: {max_msgs_per_subject: 5, subject_transform: {src: 'orders.*', dest: 'orders.v1.{{wildcard(1)}}'}},
+    config: {
+      max_msgs_per_subject: 5,
+      subject_transform: {src: 'orders.*', dest: 'orders.v1.{{wildcard(1)}}'},
+    },
     since: '2.10',
   },
 ]
@@ -47,14 +54,22 @@ const HOUR = 3600e9
 const DEAD = 3
 
 /**
- * Fills an account: ORDERS in this shape, whose consumer DISPATCH gave up on three messages, their dead letters, the
- * work queue JOBS, the bucket CONFIG and the object store FILES.
+ * Fills an account: ORDERS in this shape, whose consumer DISPATCH gave up on three messages, their
+ * dead letters, the work queue JOBS, the bucket CONFIG and the object store FILES.
  */
 export async function createShape(client: Client, shape: Shape, replicas: number): Promise<void> {
-  await Promise.all([createOrders(client, shape, replicas), createJobs(client), createBuckets(client, shape)])
+  await Promise.all([
+    createOrders(client, shape, replicas),
+    createJobs(client),
+    createBuckets(client, shape),
+  ])
 }
 
-async function createOrders(client: Client, {config, copy}: Shape, replicas: number): Promise<void> {
+async function createOrders(
+  client: Client,
+  {config, copy}: Shape,
+  replicas: number,
+): Promise<void> {
   const {api, createStream, store} = client
   const subjects = [`${ADVISORIES}.MAX_DELIVERIES.>`, `${ADVISORIES}.MSG_TERMINATED.>`]
   const isOld = /^2\.(9|10)\./.test(client.nc.info!.version)
@@ -63,14 +78,27 @@ async function createOrders(client: Client, {config, copy}: Shape, replicas: num
     createStream('ORDERS', {allow_direct: true, ...batches, num_replicas: replicas, ...config}),
     createStream('DEAD_LETTERS', {subjects, storage: 'memory'}),
   ])
-  const consumer = {durable_name: 'DISPATCH', ack_policy: 'explicit', max_deliver: 1, ack_wait: HOUR}
+
+  const consumer = {
+    durable_name: 'DISPATCH',
+    ack_policy: 'explicit',
+    max_deliver: 1,
+    ack_wait: HOUR,
+  }
   await api('CONSUMER.CREATE.ORDERS.DISPATCH', {stream_name: 'ORDERS', config: consumer})
+
   // The consumers of a work queue cannot overlap.
   if (!('retention' in config && config.retention === 'workqueue')) {
     const idle = {durable_name: 'IDLE', ack_policy: 'explicit', filter_subject: 'orders.none'}
     await api('CONSUMER.CREATE.ORDERS.IDLE.orders.none', {stream_name: 'ORDERS', config: idle})
   }
-  await store(Array.from({length: 10}, (_, i) => ({subject: i % 2 ? 'orders.eu' : 'orders.new', body: `order-${i}`})))
+
+  await store(
+    Array.from({length: 10}, (_, i) => ({
+      subject: i % 2 ? 'orders.eu' : 'orders.new',
+      body: `order-${i}`,
+    })),
+  )
   await giveUp(client)
 
   if (!copy) return
@@ -81,9 +109,13 @@ async function createOrders(client: Client, {config, copy}: Shape, replicas: num
 /** Servers notice that a message has reached its delivery limit when they look for the next one. */
 async function giveUp({nc, api}: Client): Promise<void> {
   for (let i = 0; i < DEAD; i++) {
-    const message = await nc.request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH', '1', {timeout: 10_000, noMux: true})
+    const message = await nc.request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH', '1', {
+      timeout: 10_000,
+      noMux: true,
+    })
     await nc.request(message.reply!, '-NAK', {timeout: 10_000})
   }
+
   const inbox = nc.subscribe(createInbox(), {max: 1})
   nc.publish('$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH', '1', {reply: inbox.getSubject()})
   await until(async () => (await api('STREAM.INFO.DEAD_LETTERS')).state.messages === DEAD)
@@ -94,18 +126,29 @@ async function createJobs({createStream, store}: Client): Promise<void> {
   await store(Array.from({length: 4}, (_, i) => ({subject: 'jobs.new', body: `job-${i}`})))
 }
 
-async function createBuckets({nc, createStream, store}: Client, {history = 5}: Shape): Promise<void> {
+async function createBuckets(
+  {nc, createStream, store}: Client,
+  {history = 5}: Shape,
+): Promise<void> {
   const shared = {storage: 'memory', discard: 'new', allow_rollup_hdrs: true, allow_direct: true}
   await Promise.all([
-    createStream('KV_CONFIG', {...shared, subjects: ['$KV.CONFIG.>'], max_msgs_per_subject: history}),
+    createStream('KV_CONFIG', {
+      ...shared,
+      subjects: ['$KV.CONFIG.>'],
+      max_msgs_per_subject: history,
+    }),
     createStream('OBJ_FILES', {...shared, subjects: ['$O.FILES.C.>', '$O.FILES.M.>']}),
   ])
+
   // Benchmarks write the key and the object `0`.
   const keys = ['app.theme', 'app.theme', 'app.theme', '0', 'old']
   await store(keys.map((key, i) => ({subject: `$KV.CONFIG.${key}`, body: `value-${i}`})))
   await (await new Kvm(nc).open('CONFIG')).delete('old')
 
   const files = await new Objm(nc).open('FILES')
-  for (const name of ['report.pdf', '0', 'old']) await files.putBlob({name}, Buffer.from(`content of ${name}`))
+  for (const name of ['report.pdf', '0', 'old']) {
+    await files.putBlob({name}, Buffer.from(`content of ${name}`))
+  }
+
   await files.delete('old')
 }

@@ -2,10 +2,12 @@ import {afterAll, expect, vi} from 'vitest'
 import {endFile} from './lifetime.ts'
 
 afterAll(endFile)
-// vitest restores variables only before the next test, but the next file starts its servers earlier.
+// vitest restores variables only before the next test, but the next file starts its servers
+// earlier.
 afterAll(() => vi.unstubAllEnvs())
 
-// nats.js creates an error for each request to record its stack, which vitest extends to 100 frames.
+// nats.js creates an error for each request to record its stack, which vitest extends to 100
+// frames.
 Error.stackTraceLimit = 10
 
 /** vitest would compare each byte as a property, which takes 5 seconds for a megabyte. */

@@ -1,4 +1,5 @@
-// The worker of the demo: bills each order in euros. It ends when no order is left, or never with --follow.
+// The worker of the demo: bills each order in euros. It ends when no order is left, or never with
+// --follow.
 import {join} from 'node:path'
 import {jetstream} from '@nats-io/jetstream'
 import {Kvm} from '@nats-io/kv'

@@ -23,9 +23,15 @@ export default class AccountBackup extends NatsCommand {
   static override description =
     'If a stream cannot be backed up, the command continues with the others, lists the failures at the end, and exits with code 9. Older servers cannot back up streams in memory storage: these are warnings, or failures with --critical-warnings.'
   static override aliases = ['account:snapshot']
-  static override examples = examples('account-backup --force', 'account-backup --force --json > report.json')
+  static override examples = examples(
+    'account-backup --force',
+    'account-backup --force --json > report.json',
+  )
   static override args = {
-    target: Args.string({description: 'Backup folder, with a subfolder for each stream', required: true}),
+    target: Args.string({
+      description: 'Backup folder, with a subfolder for each stream',
+      required: true,
+    }),
   }
   static override flags = {
     check: Flags.boolean({summary: 'Verify all messages first'}),
@@ -45,8 +51,12 @@ export default class AccountBackup extends NatsCommand {
     const listing = await listReachableStreams(api)
     const {items} = listing
     const lost = unreachable(listing)
-    const failed: BackupFailure[] = lost.map(([stream, reason]) => ({stream, reason: `it ${reason}`}))
+    const failed: BackupFailure[] = lost.map(([stream, reason]) => ({
+      stream,
+      reason: `it ${reason}`,
+    }))
     if (items.length + failed.length === 0) throw new NotFoundError('no streams found')
+
     this.logTotals(target, items)
     await this.confirm('Perform backup?', flags)
 
@@ -55,15 +65,18 @@ export default class AccountBackup extends NatsCommand {
     const save = async (stream: string) => {
       const owner = names.find((name) => fileKey(name) === fileKey(stream))
       if (owner !== stream) throw new CliError(`${owner} uses the same folder on this system`)
+
       const hooks = {
         warn: this.warn,
         begun: ({state}: {state: {bytes: Integer}}) =>
           this.log(`Starting backup of Stream "${stream}" with ${bytes(state.bytes)}\n`),
       }
+
       const saved = await saveStream(api, stream, join(target, stream), {check, consumers}, hooks)
       this.log(`${renderSaved(saved)}\n`)
       return saved
     }
+
     const outcome = await eachStream(api, names, save, ({stream, reason}) =>
       this.log(`Backup of ${stream} failed: ${reason}\n`),
     )
@@ -72,31 +85,45 @@ export default class AccountBackup extends NatsCommand {
       const isUnsupported = failure.error instanceof UnsupportedError && !critical
       ;(isUnsupported ? warnings : failed).push(failure)
     }
+
     const problems: {warnings: BackupProblem[]; failed: BackupProblem[]} = {warnings, failed}
     const result = {target, streams: outcome.done, ...problems}
     if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
+
     // Without any backup, there may be no folder.
-    if (outcome.done.length > 0)
-      this.warnOfOtherFiles(target, [...items.map(({config}) => config.name), ...lost.map(([name]) => name)])
+    if (outcome.done.length > 0) {
+      this.warnOfOtherFiles(target, [
+        ...items.map(({config}) => config.name),
+        ...lost.map(([name]) => name),
+      ])
+    }
+
     if (failed.length === 0) return result
     this.log(listFailures('Backup Failures', failed))
     throw asError('the backup', outcome.done.length, failed, result)
   }
 
   private logTotals(target: string, items: StreamInfo[]): void {
-    const total = (of: (info: StreamInfo) => Integer) => items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
+    const total = (of: (info: StreamInfo) => Integer) =>
+      items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
     this.log(`Performing backup of all streams to ${target}\n`)
     this.log(`    Streams: ${number(items.length)}`)
     this.log(`       Size: ${bytes(total(({state}) => state.bytes))}`)
     this.log(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
   }
 
-  /** Warns of streams from an earlier backup in the folder, because `account restore` would restore them, too. */
+  /**
+   * Warns of streams from an earlier backup in the folder, because `account restore` would restore
+   * them, too.
+   */
   private warnOfOtherFiles(target: string, streams: string[]): void {
     const others = readdirSync(target)
       .sort()
       .filter((name) => !streams.includes(name))
-    if (others.length > 0)
-      this.warn(`WARNING: ${target} also contains ${others.join(', ')}, which the account does not have now`)
+    if (others.length > 0) {
+      this.warn(
+        `WARNING: ${target} also contains ${others.join(', ')}, which the account does not have now`,
+      )
+    }
   }
 }

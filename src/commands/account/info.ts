@@ -1,4 +1,9 @@
-import {accountSections, accountWarnings, identify, identitySections} from '../../lib/account/info.ts'
+import {
+  accountSections,
+  accountWarnings,
+  identify,
+  identitySections,
+} from '../../lib/account/info.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {examples} from '../../lib/flags/flags.ts'
 import {accountInfo, type AccountInfo as JetStreamInfo} from '../../lib/jetstream/requirements.ts'
@@ -15,9 +20,12 @@ export default class AccountInfo extends NatsCommand {
   async run() {
     await this.parse(AccountInfo)
     const nc = await this.connect()
-    const asked: Promise<JetStreamInfo | {error: string}> = accountInfo(await this.jetstream()).catch((error) => ({
+    const asked: Promise<JetStreamInfo | {error: string}> = accountInfo(
+      await this.jetstream(),
+    ).catch((error) => ({
       error: error.message,
     }))
+
     const [identity, jetstream] = await Promise.all([identify(nc), asked])
 
     const head = identitySections(identity)
@@ -27,8 +35,11 @@ export default class AccountInfo extends NatsCommand {
     } else {
       const sections = accountSections(jetstream as JetStreamInfo, identity.max_payload)
       this.log(`${renderRecord('Account Information', [...head, ...sections])}\n`)
-      for (const warning of accountWarnings(jetstream as JetStreamInfo)) this.notice(`WARNING: ${warning}`)
+      for (const warning of accountWarnings(jetstream as JetStreamInfo)) {
+        this.notice(`WARNING: ${warning}`)
+      }
     }
+
     return {...identity, jetstream}
   }
 }

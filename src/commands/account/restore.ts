@@ -30,7 +30,9 @@ export default class AccountRestore extends NatsCommand {
 
 An interrupt removes the incomplete stream and keeps the restored ones.`
   static override examples = examples('account-backup')
-  static override args = {directory: Args.string({description: 'Folder created by `account backup`', required: true})}
+  static override args = {
+    directory: Args.string({description: 'Folder created by `account backup`', required: true}),
+  }
   static override flags = {
     cluster: filterFlag('CLUSTER', 'Place the streams in this cluster'),
     tag: tagsFlag('Place the streams on servers with this tag (repeatable)'),
@@ -43,11 +45,15 @@ An interrupt removes the incomplete stream and keeps the restored ones.`
     const {cluster, tag: tags} = flags
     const folders = backupFolders(args.directory)
     if (folders.length === 0) throw new NotFoundError(`no backup in ${args.directory}`)
+
     const api = await this.jetstream()
     this.log(`Restoring backup of all ${folders.length} streams in directory "${args.directory}"\n`)
     const configs = folders.flatMap((folder) => readConfig(join(args.directory, folder)) ?? [])
     await checkNoneExists(api, configs)
-    const forecasts = await mapConcurrently(configs, CONCURRENCY, (config) => forecastNewStream(api, config))
+
+    const forecasts = await mapConcurrently(configs, CONCURRENCY, (config) =>
+      forecastNewStream(api, config),
+    )
     const effect = `restore ${counted(folders.length, 'stream')}`
     const announcement = await this.announceLoss({effect, forecasts}, flags)
 
@@ -58,11 +64,14 @@ An interrupt removes the incomplete stream and keeps the restored ones.`
       const backup = override(readDescription(path), {cluster, tags})
       return restoreWithProgress(api, path, backup, {log, notice, warn, signal, announcement})
     }
-    const report = ({stream, reason}: BackupFailure) => log(`Restore of ${stream} failed: ${reason}\n`)
+
+    const report = ({stream, reason}: BackupFailure) =>
+      log(`Restore of ${stream} failed: ${reason}\n`)
     const {done, failed} = await eachStream(api, folders, restore, report, signal)
 
     const result = {directory: args.directory, streams: done, failed: failed as BackupProblem[]}
     if (failed.length === 0) return result
+
     this.log(`\n${listFailures('Restore Failures', failed)}`)
     throw asError('the restore', done.length, failed, result)
   }

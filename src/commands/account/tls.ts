@@ -18,8 +18,12 @@ export default class AccountTls extends NatsCommand {
   )
   static override flags = withFallbacks(
     {
-      'expire-warn': duration({summary: 'Fail if a certificate expires within this time; 0 to disable'}),
-      ocsp: Flags.boolean({summary: 'Show the OCSP status of the certificate, if the server provides it'}),
+      'expire-warn': duration({
+        summary: 'Fail if a certificate expires within this time; 0 to disable',
+      }),
+      ocsp: Flags.boolean({
+        summary: 'Show the OCSP status of the certificate, if the server provides it',
+      }),
       pem: Flags.boolean({allowNo: true, default: true, summary: 'Print the certificates'}),
     },
     {'expire-warn': '1w'},
@@ -29,34 +33,56 @@ export default class AccountTls extends NatsCommand {
   async run() {
     const {flags} = await this.parse(AccountTls)
     const {'expire-warn': warning = WEEK_MS, pem} = flags
-    // Bun never requests the OCSP status, so a revoked certificate would look like one without a status.
-    if (flags.ocsp && EXECUTABLE === 'bun')
-      throw new UsageError('--ocsp: this executable cannot request the OCSP status', 'use the npm package for it')
+
+    // Bun never requests the OCSP status, so a revoked certificate would look like one without a
+    // status.
+    if (flags.ocsp && EXECUTABLE === 'bun') {
+      throw new UsageError(
+        '--ocsp: this executable cannot request the OCSP status',
+        'use the npm package for it',
+      )
+    }
+
     const shown = getCertificate(await this.connect())
-    if (!shown)
+    if (!shown) {
       throw new CliError('the connection has no TLS', {
         hint: 'connect with a URL that begins with tls://, or with --tlsca',
       })
-    const {listCertificateChain, describeCertificate, readStaple} = await import('../../lib/account/certificates.ts')
+    }
+
+    const {listCertificateChain, describeCertificate, readStaple} = await import(
+      '../../lib/account/certificates.ts'
+    )
     const chain = listCertificateChain(shown)
     const certificates = chain.map(describeCertificate)
-    const expiring = certificates.filter(({expires}) => warning > 0 && Date.parse(expires) < Date.now() + warning)
+    const expiring = certificates.filter(
+      ({expires}) => warning > 0 && Date.parse(expires) < Date.now() + warning,
+    )
     const ocsp = flags.ocsp ? ((await readStaple(shown, chain)) ?? {status: 'none'}) : undefined
 
     this.log('# TLS Verified Chains count: 1\n\n# chain: 1')
     for (const [i, certificate] of certificates.entries()) {
       this.log(`# chain=1 cert=${i + 1} isCA=${certificate.is_ca} Subject="${certificate.subject}"`)
-      if (expiring.includes(certificate))
+      if (expiring.includes(certificate)) {
         this.log(`# EXPIRING SOON: within ${goDuration(warning)} of ${goTime(certificate.expires)}`)
+      }
       this.log(describe(certificate))
       if (pem) this.log(certificate.pem.trimEnd())
     }
+
     if (ocsp) this.log(`# OCSP: ${ocsp.status}`)
     const result = {certificates, ocsp}
     const [first] = expiring
-    if (first)
-      throw new CliError(`the certificate of ${first.subject} expires soon: ${goTime(first.expires)}`, {result})
-    if (ocsp?.status === 'revoked') throw new CliError('the certificate of the server is revoked', {result})
+    if (first) {
+      throw new CliError(
+        `the certificate of ${first.subject} expires soon: ${goTime(first.expires)}`,
+        {result},
+      )
+    }
+    if (ocsp?.status === 'revoked') {
+      throw new CliError('the certificate of the server is revoked', {result})
+    }
+
     return result
   }
 }
@@ -64,8 +90,21 @@ export default class AccountTls extends NatsCommand {
 /** `2036-11-18 21:12:05 +0000 UTC`, as Go writes it. */
 const goTime = (time: string) => `${time.slice(0, 19).replace('T', ' ')} +0000 UTC`
 
-function describe({expires, dns_names, ip_addresses, emails, uris, serial, signed_with}: CertificateInfo): string {
-  const names = {'DNS Names': dns_names, 'IP Addresses': ip_addresses, 'Email Addresses': emails, URIs: uris}
+function describe({
+  expires,
+  dns_names,
+  ip_addresses,
+  emails,
+  uris,
+  serial,
+  signed_with,
+}: CertificateInfo): string {
+  const names = {
+    'DNS Names': dns_names,
+    'IP Addresses': ip_addresses,
+    'Email Addresses': emails,
+    URIs: uris,
+  }
   return [
     `#   Expiration: ${goTime(expires)}`,
     ...Object.entries(names).flatMap(([kind, list]) =>

@@ -3,7 +3,12 @@ import {CliError, Exit, ExitCode, UsageError} from '../../lib/base/errors.ts'
 import {toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import type {Analysis} from '../../lib/diagnosis/audit/analysis.ts'
-import {analyze, parseAnalysis, renderAnalysis, renderMarkdown} from '../../lib/diagnosis/audit/analysis.ts'
+import {
+  analyze,
+  parseAnalysis,
+  renderAnalysis,
+  renderMarkdown,
+} from '../../lib/diagnosis/audit/analysis.ts'
 import {CHECKS, SUITES} from '../../lib/diagnosis/audit/checks.ts'
 import {readFacts} from '../../lib/diagnosis/audit/facts.ts'
 import {Args, count, examples, Flags, filterFlag, force} from '../../lib/flags/flags.ts'
@@ -24,8 +29,12 @@ export default class AuditAnalyze extends NatsCommand {
     'incident.zip --skip SERVER_007 --skip leaf --markdown',
     'incident.zip --save report.json --force',
   )
-  static override contradictions = [{load: ['skip' as const, 'save' as const], markdown: ['json' as const]}]
-  static override args = {archive: Args.string({description: 'Archive that `nats audit gather` wrote'})}
+  static override contradictions = [
+    {load: ['skip' as const, 'save' as const], markdown: ['json' as const]},
+  ]
+  static override args = {
+    archive: Args.string({description: 'Archive that `nats audit gather` wrote'}),
+  }
   static override flags = {
     'max-examples': count({default: 5, summary: 'Maximum number of examples for each check'}),
     skip: Flags.string({
@@ -39,7 +48,9 @@ export default class AuditAnalyze extends NatsCommand {
     save: filterFlag('FILE', 'Also write the report to a JSON file'),
     force: {...force, summary: 'Replace the file of --save without confirmation'},
     markdown: Flags.boolean({summary: 'Print the report as Markdown'}),
-    verbose: Flags.boolean({summary: 'Show the number of servers, accounts, streams and leaf nodes in the archive'}),
+    verbose: Flags.boolean({
+      summary: 'Show the number of servers, accounts, streams and leaf nodes in the archive',
+    }),
   }
 
   /** The report has the format of the Go client. Also printed with exit codes 9 and 10. */
@@ -47,14 +58,17 @@ export default class AuditAnalyze extends NatsCommand {
     const {args, flags} = await this.parse(AuditAnalyze)
     const {load, save, markdown, 'max-examples': most} = flags
     const file = args.archive ?? load
-    if (file === undefined || (args.archive && load))
+    if (file === undefined || (args.archive && load)) {
       throw new UsageError(
         'give an archive, or a report with --load',
         'nats audit gather --output FILE writes an archive',
       )
+    }
+
     const analysis = load
       ? parseAnalysis(readNamedFile(load, {absentCode: ExitCode.NotFound}), load, most)
       : await this.examine(file, flags)
+
     if (save) {
       if (existsSync(save)) await this.confirm(`Replace ${save}?`, flags)
       replaceFile(save, `${toJson(analysis, 2)}\n`)
@@ -62,20 +76,29 @@ export default class AuditAnalyze extends NatsCommand {
 
     this.log(markdown ? renderMarkdown(analysis) : await renderAnalysis(file, analysis))
     if (analysis.outcomes.FAIL > 0) throw new Exit(ExitCode.Different, analysis)
+
     const {complete, problems} = analysis.metadata
     if (complete) return analysis
+
     const message = `the archive is incomplete: ${problems.map(describeProblem).join('; ')}`
     throw new CliError(message, {exitCode: ExitCode.Partial, result: analysis})
   }
 
-  private async examine(path: string, {skip = [], verbose, 'max-examples': maxExamples}: Options): Promise<Analysis> {
+  private async examine(
+    path: string,
+    {skip = [], verbose, 'max-examples': maxExamples}: Options,
+  ): Promise<Analysis> {
     const archive = await Archive.open(path)
     const facts = await readFacts(archive, archive.metadata)
     if (verbose) {
       const {servers, limits: accounts, streams, leaves} = facts
-      const [all, own] = [counted(servers.length, 'server'), counted(accounts.length, 'account')]
-      this.notice(`Read ${all}, ${own}, ${counted(streams.length, 'stream')}, ${counted(leaves.length, 'leaf node')}`)
+      const all = counted(servers.length, 'server')
+      const own = counted(accounts.length, 'account')
+      this.notice(
+        `Read ${all}, ${own}, ${counted(streams.length, 'stream')}, ${counted(leaves.length, 'leaf node')}`,
+      )
     }
+
     return analyze(facts, archive.metadata, skip, maxExamples)
   }
 }

@@ -8,15 +8,25 @@ export default class AuditChecks extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List the available checks'
   static override aliases = ['audit:ls']
-  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --json',
+  ]
 
   async run() {
     await this.parse(AuditChecks)
     const checks = CHECKS.map(describeCheck)
 
-    const rows = checks.map((check) => [check.suite, check.code, check.description, settingsOf(check)])
+    const rows = checks.map((check) => [
+      check.suite,
+      check.code,
+      check.description,
+      settingsOf(check),
+    ])
     const options = {shorten: [3], drop: [0]}
-    this.log(() => renderTable('Audit Checks', ['Suite', 'Code', 'Description', 'Configuration'], rows, options))
+    this.log(() =>
+      renderTable('Audit Checks', ['Suite', 'Code', 'Description', 'Configuration'], rows, options),
+    )
     return checks
   }
 }

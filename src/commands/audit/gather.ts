@@ -27,7 +27,11 @@ The archive contains no messages, but the names of accounts, clients, streams an
 
 If a server does not answer, the archive lists what is missing, and the exit code is 9. ^C stops the collection and keeps the answers so far.`
   static override aliases = ['audit:capture', 'audit:cap']
-  static override examples = examples('', '--output incident.zip --no-server-profiles', '--no-details --json')
+  static override examples = examples(
+    '',
+    '--output incident.zip --no-server-profiles',
+    '--no-details --json',
+  )
   static override flags = {
     output: Flags.string({
       ...emptyIsNone,
@@ -38,7 +42,9 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     progress: part('Show progress on a terminal'),
     cluster: selection.cluster,
     'server-endpoints': part('Collect the state of servers'),
-    'server-profiles': part('Collect memory, goroutine and CPU profiles, which takes a second for each server'),
+    'server-profiles': part(
+      'Collect memory, goroutine and CPU profiles, which takes a second for each server',
+    ),
     'account-endpoints': part('Collect the state of accounts'),
     streams: part('Collect the state and configuration of streams'),
     consumers: part('Collect the state and configuration of consumers'),
@@ -49,15 +55,32 @@ If a server does not answer, the archive lists what is missing, and the exit cod
   async run() {
     const {flags} = await this.parse(AuditGather)
     const {output = `nats-audit-${fileTime(new Date())}.zip`, cluster, progress: isShown} = flags
-    const {answers, faults} = await collectAnswers(await this.servers(), {kind: 'STATSZ', select: {cluster}})
-    const [nc, {timeout}] = [await this.connect(), await this.settings()]
+    const {answers, faults} = await collectAnswers(await this.servers(), {
+      kind: 'STATSZ',
+      select: {cluster},
+    })
+    const nc = await this.connect()
+    const {timeout} = await this.settings()
 
     const {interrupt} = this
     this.grace = GRACE_MS
     const archive = new ArchiveFile(output)
-    const problems: ArchiveProblem[] = faults.map(({server = UNNAMED, ...fault}) => ({server, ...fault, silent: true}))
+    const problems: ArchiveProblem[] = faults.map(({server = UNNAMED, ...fault}) => ({
+      server,
+      ...fault,
+      silent: true,
+    }))
+
     const scope = pick(flags, ALL_SOURCES)
-    const gathering: Gathering = {nc, archive, scope, timeout: timeout.value, problems, notes: new Set()}
+    const gathering: Gathering = {
+      nc,
+      archive,
+      scope,
+      timeout: timeout.value,
+      problems,
+      notes: new Set(),
+    }
+
     const servers = answers.map(({server}) => server)
     this.notice(`Collecting diagnostics from ${counted(servers.length, 'server')}`)
     let progress: Progress | undefined
@@ -66,14 +89,23 @@ If a server does not answer, the archive lists what is missing, and the exit cod
       progress?.update(done)
     }).finally(() => progress?.finish())
     await addMetadata(gathering, this.config.version)
+
     const reportReplaced = watchReplacement(output, this.warn)
     const size = await archive.finish()
     reportReplaced()
 
     this.log(`Archive created at: ${output} (${counted(size.files, 'file')}, ${bytes(size.bytes)})`)
     if (interrupt.aborted) throw interrupt.reason
-    const result = {archive: output, ...size, servers: servers.length, complete: problems.length === 0, problems}
+
+    const result = {
+      archive: output,
+      ...size,
+      servers: servers.length,
+      complete: problems.length === 0,
+      problems,
+    }
     if (result.complete) return result
+
     const message = `the archive is incomplete: ${problems.map(describeProblem).join('; ')}`
     throw new CliError(message, {exitCode: ExitCode.Partial, result})
   }

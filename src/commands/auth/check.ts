@@ -23,7 +23,8 @@ export default class AuthCheck extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthCheck)
-    const only = args.operator === undefined ? undefined : (await chooseOperator(args.operator)).name
+    const only =
+      args.operator === undefined ? undefined : (await chooseOperator(args.operator)).name
 
     const {findings, counts} = checkStore(only, flags['expire-warn'] ?? TWO_WEEKS_MS)
 
@@ -34,7 +35,9 @@ export default class AuthCheck extends NatsCommand {
     ]
     this.log(await renderFindings(findings, CHECKS, scope.join(', ')))
     const report = {...counts, findings: worstFirst(findings)}
-    if (findings.some(({severity}) => severity === 'critical')) throw new Exit(ExitCode.Different, report)
+    if (findings.some(({severity}) => severity === 'critical')) {
+      throw new Exit(ExitCode.Different, report)
+    }
     return report
   }
 }

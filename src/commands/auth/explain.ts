@@ -14,7 +14,8 @@ export default class AuthExplain extends NatsCommand {
   static override examples = examples('alice.creds', 'ACME --json')
   static override args = {
     target: Args.string({
-      description: 'File with a JWT, or a context that logs in with one; - for stdin (default: the credentials in use)',
+      description:
+        'File with a JWT, or a context that logs in with one; - for stdin (default: the credentials in use)',
     }),
   }
 
@@ -29,8 +30,10 @@ export default class AuthExplain extends NatsCommand {
   }
 
   private async find(target?: string): Promise<{where: string; text: string}> {
-    if (target === '-' || (target !== undefined && existsSync(target)))
+    if (target === '-' || (target !== undefined && existsSync(target))) {
       return {where: shownFile(target), text: await readText(target, this.interrupt)}
+    }
+
     if (target !== undefined) this.useContext(target)
     const {creds, jwt, nsc} = await this.settings()
     const [name, setting] = creds
@@ -38,8 +41,14 @@ export default class AuthExplain extends NatsCommand {
       : nsc
         ? (['nsc', nsc] as const)
         : (['jwt', jwt] as const)
-    if (!setting) throw new UsageError('the connection does not use a JWT', 'give a file with a JWT')
+    if (!setting) {
+      throw new UsageError('the connection does not use a JWT', 'give a file with a JWT')
+    }
+
     const isItself = name === 'jwt' && setting.value.startsWith('eyJ')
-    return {where: 'the credentials in use', text: isItself ? setting.value : (await opener(setting, name))()}
+    return {
+      where: 'the credentials in use',
+      text: isItself ? setting.value : (await opener(setting, name))(),
+    }
   }
 }

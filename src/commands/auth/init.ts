@@ -28,10 +28,16 @@ export default class AuthInit extends NatsCommand {
     'FIRM',
     'WORKS --account PLANT --url nats://n1.example.com,nats://n2.example.com --output works.conf',
   )
-  static override args = {name: Args.string({required: true, description: 'Name of the operator, and of the context'})}
+  static override args = {
+    name: Args.string({required: true, description: 'Name of the operator, and of the context'}),
+  }
   static override flags = withFallbacks(
     {
-      account: Flags.string({helpValue: 'NAME', default: 'APP', summary: 'Name of the account for applications'}),
+      account: Flags.string({
+        helpValue: 'NAME',
+        default: 'APP',
+        summary: 'Name of the account for applications',
+      }),
       url: text('URLS', 'URLs of the servers, for the operator and the contexts'),
       output: text('FILE', 'Configuration file to write (default: NAME.conf)'),
       force: override('Replace an existing configuration file'),
@@ -45,19 +51,23 @@ export default class AuthInit extends NatsCommand {
     const {output = `${name}.conf`} = flags
     checkName(name, 'operator')
     checkName(flags.account, 'account')
+
     const given = flags.url
       ?.split(',')
       .map((url) => serviceUrl('--url', url.includes('://') ? url : `nats://${url.trim()}`))
     const existing = readOperator(name)
+
     if (!existing) {
       const taken = [name, `${name}-sys`].find(contextExists)
-      if (taken)
+      if (taken) {
         throw new CliError(`context ${taken} already exists`, {
           exitCode: ExitCode.Conflict,
           hint: 'choose another name',
         })
+      }
       refuseExisting(output, flags.force)
     }
+
     const known = existing?.claims.nats.operator_service_urls ?? []
     if (existing && given) refuseOtherUrls(name, known, given)
     const urls = given ?? (known.length > 0 ? known : [URL])
@@ -69,33 +79,56 @@ export default class AuthInit extends NatsCommand {
       const parts = exists ? unchanged : created
       parts.push({kind, name})
     }
+
     await add('Operator', name, existing !== undefined, () =>
       createOperator(name, {operator_service_urls: urls, account_server_url: urls[0]}),
     )
     const system = existing && listAccounts(existing).find(isSystem)
-    await add('Accounts', system?.name ?? SYSTEM, system !== undefined, () => addSystemAccount(readOperator(name)!))
+    await add('Accounts', system?.name ?? SYSTEM, system !== undefined, () =>
+      addSystemAccount(readOperator(name)!),
+    )
+
     const operator = readOperator(name)!
     await add('Accounts', flags.account, readAccount(operator, flags.account) !== undefined, () => {
       const claims = {iss: '', sub: '', nats: {type: 'account' as const, limits: UNLIMITED}}
       applyAccountFlags(claims, {jetstream: true})
       return createAccount(operator, flags.account, claims)
     })
+
     const accounts = listAccounts(operator)
     const config = serverConfig(operator, accounts, '"./jwt"')
     const logins = [
-      {user: 'app', account: readAccount(operator, flags.account)!, context: name, about: `Account ${flags.account}`},
-      {user: 'sys', account: accounts.find(isSystem)!, context: `${name}-sys`, about: 'System account'},
+      {
+        user: 'app',
+        account: readAccount(operator, flags.account)!,
+        context: name,
+        about: `Account ${flags.account}`,
+      },
+      {
+        user: 'sys',
+        account: accounts.find(isSystem)!,
+        context: `${name}-sys`,
+        about: 'System account',
+      },
     ].map((login) => ({...login, creds: credsFile(name, login.account.name, login.user)}))
+
     for (const {user, account, context, about, creds} of logins) {
-      await add('Users', `${user} (account ${account.name})`, readUser(account, user) !== undefined, () =>
-        createUser(account, user, NO_LIMITS),
+      await add(
+        'Users',
+        `${user} (account ${account.name})`,
+        readUser(account, user) !== undefined,
+        () => createUser(account, user, NO_LIMITS),
       )
-      await add('Credentials', creds, existsSync(creds), () => writeCredentials(creds, readUser(account, user)!, {}))
+      await add('Credentials', creds, existsSync(creds), () =>
+        writeCredentials(creds, readUser(account, user)!, {}),
+      )
+
       const description = `${about} of operator ${name}`
       await add('Contexts', context, contextExists(context), () =>
         updateContext(context, () => ({...emptyContext, description, url: urls.join(','), creds})),
       )
     }
+
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)
     await add('Configuration', output, existsSync(output) && !flags.force, () =>
       writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),
@@ -105,12 +138,18 @@ export default class AuthInit extends NatsCommand {
       .filter(([, rows]) => rows.length > 0)
       .map(([title, rows]) => ({title, rows}))
     this.log(renderRecord(`Operator ${name} is ready`, sections))
-    if (existing && created.some(({kind}) => kind === 'Accounts'))
-      this.notice(`running servers do not know account ${flags.account} yet: nats auth account push ${flags.account}`)
+
+    if (existing && created.some(({kind}) => kind === 'Accounts')) {
+      this.notice(
+        `running servers do not know account ${flags.account} yet: nats auth account push ${flags.account}`,
+      )
+    }
+
     this.notice(
       `start a server with it: nats-server -c ${shellWord(output)}, or to try it: nats server run --operator ${shellWord(name)}`,
     )
     this.notice(`then log in: nats rtt --context ${shellWord(name)}`)
+
     return {
       operator: name,
       accounts: accounts.map((account) => account.name),
@@ -123,23 +162,31 @@ export default class AuthInit extends NatsCommand {
   }
 }
 
-/** An existing operator and its contexts are not changed, so they must have the wanted URLs already. */
+/**
+ * An existing operator and its contexts are not changed, so they must have the wanted URLs already.
+ */
 function refuseOtherUrls(name: string, known: string[], wanted: string[]): void {
   const contexts = [name, `${name}-sys`].filter(contextExists)
   const saved = [
-    {what: `operator ${name}`, urls: known.join(','), change: `nats auth operator edit ${name} --service URL`},
+    {
+      what: `operator ${name}`,
+      urls: known.join(','),
+      change: `nats auth operator edit ${name} --service URL`,
+    },
     ...contexts.map((context) => ({
       what: `context ${context}`,
       urls: readContext(context).url,
       change: `nats context add ${context} --server URL`,
     })),
   ]
+
   const other = saved.find(({urls}) => urls !== wanted.join(','))
-  if (other)
+  if (other) {
     throw new CliError(`${other.what} already exists, with ${other.urls || 'no URL'}`, {
       exitCode: ExitCode.Conflict,
       hint: `omit --url to keep it, or change it: ${other.change}`,
     })
+  }
 }
 
 const rowsOf = (parts: Part[]): Row[] =>

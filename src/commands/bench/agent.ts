@@ -23,22 +23,25 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
   }
 
   /**
-   * `event` is `joined` or `left` for the agent. For a benchmark it is `job` if the agent accepts it, otherwise
-   * `refused`, and at the end `done`, or `ended` if it was stopped early.
+   * `event` is `joined` or `left` for the agent. For a benchmark it is `job` if the agent accepts
+   * it, otherwise `refused`, and at the end `done`, or `ended` if it was stopped early.
    */
   async run() {
     const {flags} = await this.parse(BenchAgent)
     const {name: host = hostname(), subjects, 'control-context': context} = flags
-    if (/,|^\s|\s$/.test(host) || /^\d+$/.test(host))
+    if (/,|^\s|\s$/.test(host) || /^\d+$/.test(host)) {
       throw new UsageError(
         `--name: ${quote(host)} must not be a number or contain a comma, because --agents could not select it`,
       )
+    }
+
     for (const pattern of subjects ?? []) checkSubject(pattern, '--subjects', {wildcards: true})
     const {Agent} = await import('../../lib/bench/agent/agent.ts')
     const settings = await this.settings()
     const control = await (context === undefined ? this.connect() : this.connectTo(context))
     const {version} = this.config
     const {interrupt} = this
+
     const agent = new Agent({
       control,
       settings,
@@ -55,7 +58,10 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
     this.notice(`Agent ${host} (${agent.id}) is ready for nats bench --agents; press ^C to stop`)
     this.emit({event: 'joined', time: new Date().toISOString(), host, id: agent.id})
 
-    if (!interrupt.aborted) await new Promise((resolve) => interrupt.addEventListener('abort', resolve, {once: true}))
+    if (!interrupt.aborted) {
+      await new Promise((resolve) => interrupt.addEventListener('abort', resolve, {once: true}))
+    }
+
     await agent.leave()
     this.notice(`Agent ${host} has left`)
     this.emit({event: 'left', time: new Date().toISOString()})

@@ -27,7 +27,11 @@ export default class BenchCompare extends NatsCommand {
     `<%= config.bin %> bench pub bench.orders --json | <%= config.bin %> <%= command.id %> - --assert 'rate >= 10k' --html report.html`,
   ]
   static override args = {
-    files: Args.string({multiple: true, required: true, description: 'Result files (JSON); - for stdin'}),
+    files: Args.string({
+      multiple: true,
+      required: true,
+      description: 'Result files (JSON); - for stdin',
+    }),
   }
   static override flags = {
     assert: Flags.string({
@@ -40,23 +44,27 @@ export default class BenchCompare extends NatsCommand {
   }
 
   /**
-   * Also printed with exit code 10. A difference has the `first` value, the current `value`, their `ratio` and a
-   * `verdict`.
+   * Also printed with exit code 10. A difference has the `first` value, the current `value`, their
+   * `ratio` and a `verdict`.
    */
   async run() {
     const {args, flags} = await this.parse(BenchCompare)
     this.finishChanges()
     const assertions = (flags.assert ?? []).map(parseAssertion)
     const reports = openReports({html: flags.html}, this.warn)
-    if (args.files.filter((file) => file === '-').length > 1) throw new UsageError('stdin (-) can be given only once')
+    if (args.files.filter((file) => file === '-').length > 1) {
+      throw new UsageError('stdin (-) can be given only once')
+    }
+
     const files = await Promise.all(args.files.map((file) => readResults(file, this.interrupt)))
     const isSingle = files.length === 1
     const groups = groupResults(files)
     const relative = assertions.find((assertion) => assertion.relative)
-    if (relative && groups.every(({entries}) => entries.length < 2))
+    if (relative && groups.every(({entries}) => entries.length < 2)) {
       throw new UsageError(
         `--assert ${JSON.stringify(relative.text)} compares with the first result, but there is only one`,
       )
+    }
 
     const warnings = groups.flatMap((group) => listComparisonWarnings(group, isSingle))
     for (const warning of warnings) this.warn(warning)
@@ -69,6 +77,7 @@ export default class BenchCompare extends NatsCommand {
 
     const failed = checked.filter(({held}) => !held).map(({text}) => text)
     if (failed.length === 0) return comparison
+
     const list = failed.length === 1 ? ` ${failed[0]}` : `\n  ${failed.join('\n  ')}`
     throw new CliError(`${counted(failed.length, 'assertion')} failed:${list}`, {
       exitCode: ExitCode.Different,

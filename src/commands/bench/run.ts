@@ -15,7 +15,10 @@ export default class BenchRun extends BenchCommand {
     "'{stages: [{name: a, sweep: {size: [16, 1KiB]}, jobs: [{kind: pub, subject: b}]}]}'",
   )
   static override args = {
-    plan: Args.string({required: true, description: 'Plan file (YAML), - for stdin, or the plan itself in { }'}),
+    plan: Args.string({
+      required: true,
+      description: 'Plan file (YAML), - for stdin, or the plan itself in { }',
+    }),
   }
   static override flags = {
     'dry-run': Flags.boolean({summary: 'Show the stages and jobs without running them'}),
@@ -33,22 +36,30 @@ export default class BenchRun extends BenchCommand {
   async run() {
     const {args, flags} = await this.parse(BenchRun)
     this.finishChanges()
+
     const plan = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(plan.stages, flags.stage)
     if (flags['dry-run']) {
       this.log(() => renderPlan({...plan, stages}))
       return {
         name: plan.name,
-        stages: stages.map(({name, jobs}) => ({name, jobs: jobs.map((job) => ({name: job.name, plan: job.plan}))})),
+        stages: stages.map(({name, jobs}) => ({
+          name,
+          jobs: jobs.map((job) => ({name: job.name, plan: job.plan})),
+        })),
       }
     }
+
     const {runStages} = await import('../../lib/bench/plan-file/run.ts')
     const host = await this.host(flags)
     const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     const announcement = await this.announcePlans(plans, flags)
 
     const {results, failure} = await runStages(stages, {...host, announcement}, this.notice)
-    for (const {name, warnings} of results) for (const warning of warnings) this.warn(`${name}: ${warning}`)
+    for (const {name, warnings} of results) {
+      for (const warning of warnings) this.warn(`${name}: ${warning}`)
+    }
+
     if (results.length > 0) this.log(() => renderResults(results))
     if (failure) throw failure
     return results

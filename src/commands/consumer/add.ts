@@ -8,7 +8,12 @@ import {consumerAdvice} from '../../lib/diagnosis/lint/rules.ts'
 import {Args, Flags, lossFlags, text} from '../../lib/flags/flags.ts'
 import {namesOfGiven} from '../../lib/flags/usage.ts'
 import {explainFailure} from '../../lib/jetstream/api.ts'
-import {type ConfigFile, checkKnownFields, readConfigFile, withFile} from '../../lib/jetstream/config/change.ts'
+import {
+  type ConfigFile,
+  checkKnownFields,
+  readConfigFile,
+  withFile,
+} from '../../lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
 import type {ConsumerConfig} from '../../lib/jetstream/consumers.ts'
@@ -28,14 +33,21 @@ export default class ConsumerAdd extends NatsCommand {
     '<%= config.bin %> <%= command.id %> ORDERS MONITOR --target monitor.orders --deliver last --defaults',
     '<%= config.bin %> consumer info ORDERS DISPATCH --json > c.json && <%= config.bin %> <%= command.id %> ORDERS COPY --config c.json',
   ]
-  static override args = {stream: streamArg, consumer: Args.string({description: 'Name of the consumer'})}
+  static override args = {
+    stream: streamArg,
+    consumer: Args.string({description: 'Name of the consumer'}),
+  }
   static override flags = {
     all,
     ...addFlags,
     config: text('FILE', 'Read the configuration from JSON, as `consumer info --json` prints it'),
-    defaults: Flags.boolean({summary: 'Do not prompt; use the defaults for settings without a flag'}),
+    defaults: Flags.boolean({
+      summary: 'Do not prompt; use the defaults for settings without a flag',
+    }),
     output: text('FILE', 'Write the configuration to a file instead of creating the consumer'),
-    validate: Flags.boolean({summary: 'Validate and show the configuration without creating the consumer'}),
+    validate: Flags.boolean({
+      summary: 'Validate and show the configuration without creating the consumer',
+    }),
     ...lossFlags,
   }
   static override contradictions = [contradictions, {'dry-run': ['output']}]
@@ -45,6 +57,7 @@ export default class ConsumerAdd extends NatsCommand {
     // An empty deliver subject is how the Go client asks for a pull consumer.
     const given = namesOfGiven(raw)
     if (!flags.target && given.has('target')) flags.pull = true
+
     const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
     const isDraft = flags.validate || flags.output !== undefined
     if (!file) {
@@ -52,9 +65,12 @@ export default class ConsumerAdd extends NatsCommand {
       const names = [...stream, ...(args.consumer || flags.ephemeral ? [] : ['CONSUMER'])]
       checkAnswers(names, flags, given, flags.defaults)
     }
+
     const api = isDraft ? undefined : await this.jetstream()
     const stream = api && (await pickStream(api, args.stream, {all: flags.all}))
-    const config = file ? fromFile(file, args.consumer, flags) : await fromFlags(args.consumer, flags, given)
+    const config = file
+      ? fromFile(file, args.consumer, flags)
+      : await fromFlags(args.consumer, flags, given)
     checkConfig(config, CONSUMER_FIELDS)
 
     if (!api || !stream) {
@@ -66,10 +82,15 @@ export default class ConsumerAdd extends NatsCommand {
       }
       return config
     }
-    const forecast = await forecastSavedConsumer(api, stream, config)
-    const announcement = await this.announceLoss({effect: `save ${forecast.title}`, forecasts: [forecast]}, flags)
 
-    const create = () => explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
+    const forecast = await forecastSavedConsumer(api, stream, config)
+    const announcement = await this.announceLoss(
+      {effect: `save ${forecast.title}`, forecasts: [forecast]},
+      flags,
+    )
+
+    const create = () =>
+      explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
     const info = await withFile(api, file, CONSUMER_FIELDS, create)
 
     this.log(renderConsumerInfo(info))
@@ -78,8 +99,11 @@ export default class ConsumerAdd extends NatsCommand {
   }
 }
 
-const fromFile = ({config}: ConfigFile, name: string | undefined, flags: ConsumerOptions): ConsumerConfig =>
-  buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
+const fromFile = (
+  {config}: ConfigFile,
+  name: string | undefined,
+  flags: ConsumerOptions,
+): ConsumerConfig => buildConsumer(name ? named(config, name, flags.ephemeral) : config, flags)
 
 async function fromFlags(
   consumer: string | undefined,

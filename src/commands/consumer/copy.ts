@@ -15,9 +15,12 @@ import {all} from '../../lib/jetstream/pick.ts'
 export default class ConsumerCopy extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Copy a consumer'
-  static override description = 'The state is not copied: the new consumer starts where its deliver policy says.'
+  static override description =
+    'The state is not copied: the new consumer starts where its deliver policy says.'
   static override aliases = ['consumer:cp']
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS DISPATCH DISPATCH-EU --filter orders.eu']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> ORDERS DISPATCH DISPATCH-EU --filter orders.eu',
+  ]
   static override args = {
     stream: Args.string({required: true, description: 'Stream of both consumers'}),
     source: Args.string({required: true, description: 'Consumer whose configuration is copied'}),
@@ -28,18 +31,31 @@ export default class ConsumerCopy extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerCopy)
-    if (args.source === args.destination) throw new UsageError('source and destination are the same consumer')
+    if (args.source === args.destination) {
+      throw new UsageError('source and destination are the same consumer')
+    }
+
     const api = await this.jetstream()
     const {stream, info: source} = await explainFailure(
       'could not load source Consumer',
       pickConsumerInfo(api, {stream: args.stream, consumer: args.source}, {all: flags.all}),
     )
-    const config = buildConsumer(named(withoutServerMetadata(source.config), args.destination, flags.ephemeral), flags)
+    const config = buildConsumer(
+      named(withoutServerMetadata(source.config), args.destination, flags.ephemeral),
+      flags,
+    )
     checkConfig(config, CONSUMER_FIELDS)
-    const forecast = await forecastSavedConsumer(api, stream, config)
-    const announcement = await this.announceLoss({effect: `save ${forecast.title}`, forecasts: [forecast]}, flags)
 
-    const info = await explainFailure('Consumer creation failed', putConsumer(api, stream, config, announcement))
+    const forecast = await forecastSavedConsumer(api, stream, config)
+    const announcement = await this.announceLoss(
+      {effect: `save ${forecast.title}`, forecasts: [forecast]},
+      flags,
+    )
+
+    const info = await explainFailure(
+      'Consumer creation failed',
+      putConsumer(api, stream, config, announcement),
+    )
 
     this.log(renderConsumerInfo(info))
     return info

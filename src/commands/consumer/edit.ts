@@ -20,7 +20,9 @@ import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 export default class ConsumerEdit extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Edit a consumer'
-  static override description = changeDescription('name, deliver policy and ack policy of the consumer')
+  static override description = changeDescription(
+    'name, deliver policy and ack policy of the consumer',
+  )
   static override aliases = ['consumer:update']
   static override examples = examples(
     'ORDERS DISPATCH --max-deliver 5 --force',
@@ -47,11 +49,22 @@ export default class ConsumerEdit extends NatsCommand {
         identity: CONSUMER,
         about: aboutField,
         forecast: (after) =>
-          forecastLoss(api, title, {kind: 'consumer', stream, consumer, action: 'update', before, after}),
+          forecastLoss(api, title, {
+            kind: 'consumer',
+            stream,
+            consumer,
+            action: 'update',
+            before,
+            after,
+          }),
         build: (config) => buildConsumer(config, flags),
         update: (config, announcement) => putConsumer(api, stream, config, announcement, 'update'),
       },
-      {file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive), 'dry-run': flags['dry-run']},
+      {
+        file,
+        interactive: wantsEditor(namesOfGiven(raw), flags.interactive),
+        'dry-run': flags['dry-run'],
+      },
       {
         announce: (text) => this.announce(text, flags),
         warn: (text) => this.warn(this.withTarget(text)),

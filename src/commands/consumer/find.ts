@@ -18,7 +18,9 @@ export default class ConsumerFind extends NatsCommand {
   static override flags = {
     all,
     ...findFlags,
-    'api-level': count({summary: 'Only consumers that need at least this level of the JetStream API'}),
+    'api-level': count({
+      summary: 'Only consumers that need at least this level of the JetStream API',
+    }),
   }
   static override contradictions = [{pull: ['push']}]
 

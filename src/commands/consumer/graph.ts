@@ -17,7 +17,8 @@ export default class ConsumerGraph extends NatsCommand {
     const api = await this.jetstream()
     const {stream, consumer} = await pickBoth(api, args, {all: flags.all})
 
-    const [delivered, acknowledged] = [growth(), growth()]
+    const delivered = growth()
+    const acknowledged = growth()
     const sample = async () => {
       const {num_pending, num_ack_pending, ...info} = await consumerInfo(api, stream, consumer)
       return {
@@ -27,6 +28,7 @@ export default class ConsumerGraph extends NatsCommand {
         'Messages Delivered / second': delivered(info.delivered?.consumer_seq ?? 0),
       }
     }
+
     await drawPlots(`Consumer Statistics for ${stream} > ${consumer}`, sample, this.interrupt)
   }
 }

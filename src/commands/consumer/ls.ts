@@ -1,5 +1,11 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {findConsumers, listFlags, needsState, refuseStream, selectConsumers} from '../../lib/consumer/list.ts'
+import {
+  findConsumers,
+  listFlags,
+  needsState,
+  refuseStream,
+  selectConsumers,
+} from '../../lib/consumer/list.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
 import {examples, Flags} from '../../lib/flags/flags.ts'
 import {checkComplete} from '../../lib/jetstream/pages.ts'
@@ -10,12 +16,20 @@ export default class ConsumerLs extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List consumers'
   static override aliases = ['consumer:list']
-  static override examples = examples('ORDERS', 'ORDERS --names', '-A --unhealthy', '-A --sort lag --top 10')
+  static override examples = examples(
+    'ORDERS',
+    'ORDERS --names',
+    '-A --unhealthy',
+    '-A --sort lag --top 10',
+  )
   static override args = {stream: streamArg}
   static override flags = {
     all,
     ...listFlags,
-    names: Flags.boolean({char: 'n', summary: 'Only the names; with --all-streams, the stream comes first'}),
+    names: Flags.boolean({
+      char: 'n',
+      summary: 'Only the names; with --all-streams, the stream comes first',
+    }),
     'no-select': noSelect,
   }
 
@@ -25,20 +39,28 @@ export default class ConsumerLs extends NatsCommand {
     refuseStream(args, flags)
     const {all, names, unhealthy, 'all-streams': isAll} = flags
     const api = await this.jetstream()
-    const stream = isAll ? undefined : await pickStream(api, args.stream, {all, select: !flags['no-select']})
+    const stream = isAll
+      ? undefined
+      : await pickStream(api, args.stream, {all, select: !flags['no-select']})
 
     if (stream !== undefined && (names || this.jsonOutput) && !needsState(flags)) {
       const list = (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items.sort()
       for (const name of list) this.log(name)
       return list
     }
+
     const found = await findConsumers(api, stream, {all})
     const consumers = selectConsumers(found.consumers, flags)
     const other = found.missing.length > 0 ? 'other ' : ''
 
-    if (names) for (const {stream_name, name} of consumers) this.log(isAll ? `${stream_name} ${name}` : name)
-    else if (consumers.length === 0) this.log(`No ${other}Consumers ${unhealthy ? 'with a problem' : 'defined'}`)
-    else this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
+    if (names) {
+      for (const {stream_name, name} of consumers) this.log(isAll ? `${stream_name} ${name}` : name)
+    } else if (consumers.length === 0) {
+      this.log(`No ${other}Consumers ${unhealthy ? 'with a problem' : 'defined'}`)
+    } else {
+      this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
+    }
+
     const result = isAll
       ? consumers.map(({stream_name, name, problems}) => ({stream_name, name, problems}))
       : consumers.map(({name}) => name)

@@ -43,14 +43,25 @@ export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
     const printing = await this.printing(flags, 'delivered')
     const api = await this.jetstream()
     const options = {all: flags.all}
-    const {stream, consumer, info} = await pickConsumerInfo(api, args, options, consumerInfoIfPermitted)
-    if (isPush(info.config))
+
+    const {stream, consumer, info} = await pickConsumerInfo(
+      api,
+      args,
+      options,
+      consumerInfoIfPermitted,
+    )
+    if (isPush(info.config)) {
       throw new CliError(`${stream} > ${consumer} is a push consumer`, {
         hint: `see what it pushes: nats consumer sub ${stream} ${consumer}`,
       })
+    }
+
     const needsNoAck = info.config.ack_policy === 'none'
-    if (needsNoAck && (flags.nak || flags.term))
-      throw new UsageError(`${stream} > ${consumer} needs no acknowledgements, so --nak and --term have no effect`)
+    if (needsNoAck && (flags.nak || flags.term)) {
+      throw new UsageError(
+        `${stream} > ${consumer} needs no acknowledgements, so --nak and --term have no effect`,
+      )
+    }
 
     const output = new OutputStream()
     try {

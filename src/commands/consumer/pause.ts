@@ -1,7 +1,13 @@
 import {CliError} from '../../lib/base/errors.ts'
 import type {Integer} from '../../lib/base/integers.ts'
 import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
+import {
+  areConsumers,
+  consumersArgs,
+  PATTERNS,
+  refuseAll,
+  selectConsumers,
+} from '../../lib/bulk/select.ts'
 import {pauseUntil} from '../../lib/consumer/config/time.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
 import {Args, confirmation, examples} from '../../lib/flags/flags.ts'
@@ -29,7 +35,9 @@ export default class ConsumerPause extends BulkCommand {
   )
   static override args = {
     ...consumersArgs,
-    until: Args.string({description: 'Duration (1h) or time to pause until; local time without a zone'}),
+    until: Args.string({
+      description: 'Duration (1h) or time to pause until; local time without a zone',
+    }),
   }
   static override flags = {all: offerAll, ...confirmation}
 
@@ -49,7 +57,13 @@ export default class ConsumerPause extends BulkCommand {
       const effect = `pause ${counted(consumers.length, 'consumer')} of Stream ${stream} until ${dateTime(until)}`
       return this.changeSeveral({table: renderConsumers(consumers), effect, steps}, flags)
     }
-    const {stream, consumer} = await pickBoth(api, {stream: args.stream, consumer: words[0]}, pickOptions(flags))
+
+    const {stream, consumer} = await pickBoth(
+      api,
+      {stream: args.stream, consumer: words[0]},
+      pickOptions(flags),
+    )
+
     const until = await this.chooseEnd(api, given)
     const effect = `pause Consumer ${stream} > ${consumer} until ${dateTime(until)}`
     return this.changeOne({effect}, this.pause(api, stream, consumer, until), flags)
@@ -58,12 +72,18 @@ export default class ConsumerPause extends BulkCommand {
   /** Prompts for the end of the pause, unless it is given. */
   private async chooseEnd(api: JetStreamApi, given: string | undefined): Promise<Date> {
     const inAnHour = dateTime(new Date(Date.now() + HOUR))
-    const answer = given ?? (await askText('Pause until (time or duration)', 'the argument UNTIL', inAnHour))
+    const answer =
+      given ?? (await askText('Pause until (time or duration)', 'the argument UNTIL', inAnHour))
     await checkFeatures(api, [{what: 'pausing a consumer', version: '2.11.0'}])
     return endOfPause(answer)
   }
 
-  private pause(api: JetStreamApi, stream: string, consumer: string, until: Date): BulkStep<Paused> {
+  private pause(
+    api: JetStreamApi,
+    stream: string,
+    consumer: string,
+    until: Date,
+  ): BulkStep<Paused> {
     const request = {pause_until: until.toISOString()}
     return {
       name: consumer,
@@ -74,11 +94,16 @@ export default class ConsumerPause extends BulkCommand {
           request,
         )
         // The end of the pause may have passed before the user confirmed.
-        if (!paused.paused)
-          throw new CliError(`${stream} > ${consumer} was not paused: ${dateTime(until)} is in the past`)
+        if (!paused.paused) {
+          throw new CliError(
+            `${stream} > ${consumer} was not paused: ${dateTime(until)} is in the past`,
+          )
+        }
 
         const remaining = Math.round(Number(paused.pause_remaining ?? 0) / 1e9) * 1000
-        this.log(`Paused ${stream} > ${consumer} until ${dateTime(until)} (${goDuration(remaining)})`)
+        this.log(
+          `Paused ${stream} > ${consumer} until ${dateTime(until)} (${goDuration(remaining)})`,
+        )
         return {stream, consumer, ...paused}
       },
     }
@@ -86,7 +111,8 @@ export default class ConsumerPause extends BulkCommand {
 }
 
 /**
- * @throws UsageError for an invalid text; CliError for a time in the past, with which servers would resume the consumer
+ * @throws UsageError for an invalid text; CliError for a time in the past, with which servers would
+ *   resume the consumer
  */
 function endOfPause(text: string): Date {
   const now = new Date()

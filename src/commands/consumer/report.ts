@@ -27,8 +27,14 @@ export default class ConsumerReport extends NatsCommand {
   static override flags = {
     all,
     ...listFlags,
-    raw: Flags.boolean({char: 'r', summary: 'Show exact numbers without separators and percentages'}),
-    leaders: Flags.boolean({char: 'l', summary: 'Also show the number of consumer leaders per server'}),
+    raw: Flags.boolean({
+      char: 'r',
+      summary: 'Show exact numbers without separators and percentages',
+    }),
+    leaders: Flags.boolean({
+      char: 'l',
+      summary: 'Also show the number of consumer leaders per server',
+    }),
     ...csvAndWatch,
   }
   static override contradictions = [{csv: ['json', 'watch', 'leaders']} as const]
@@ -38,7 +44,10 @@ export default class ConsumerReport extends NatsCommand {
     const {args, flags} = await this.parse(ConsumerReport)
     refuseStream(args, flags)
     const api = await this.jetstream()
-    const stream = flags['all-streams'] ? undefined : await pickStream(api, args.stream, {all: flags.all})
+    const stream = flags['all-streams']
+      ? undefined
+      : await pickStream(api, args.stream, {all: flags.all})
+
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
       const {watchReport} = await import('../../lib/output/watch.ts')
@@ -60,7 +69,11 @@ export default class ConsumerReport extends NatsCommand {
 }
 
 /** @param stream undefined for all streams */
-async function createReport(api: JetStreamApi, stream: string | undefined, flags: Given<typeof ConsumerReport.flags>) {
+async function createReport(
+  api: JetStreamApi,
+  stream: string | undefined,
+  flags: Given<typeof ConsumerReport.flags>,
+) {
   const {all, raw, unhealthy} = flags
   const [found, one] = await allInOrder([
     findConsumers(api, stream, {all}),
@@ -73,6 +86,7 @@ async function createReport(api: JetStreamApi, stream: string | undefined, flags
   const where = stream ?? counted(streams.length, 'stream')
   const total = found.consumers.length
   const shown = consumers.length === total ? '' : `${number(consumers.length)} of `
+
   const title = `Consumer report for ${where} with ${shown}${number(total)} consumers`
   const messages = new Map(streams.map(({config, state}) => [config.name, state.messages]))
   const text = (): Text => {
@@ -84,6 +98,9 @@ async function createReport(api: JetStreamApi, stream: string | undefined, flags
 
   const problems = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
   const warnings = problems.map((problem) => `WARNING: ${problem}`)
-  const notes = [...warnings, ...shortList(found.missing).map((consumer) => `Not included: ${consumer}`)]
+  const notes = [
+    ...warnings,
+    ...shortList(found.missing).map((consumer) => `Not included: ${consumer}`),
+  ]
   return {text, result: consumers, warnings, missing: found.missing, notes}
 }

@@ -12,7 +12,10 @@ export default class ConsumerReset extends NatsCommand {
   static override summary = 'Reset a consumer to an earlier sequence'
   static override description =
     'Without --sequence, delivery continues after the last acknowledged message (the ack floor), and pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
-  static override examples = examples('ORDERS DISPATCH --force', 'ORDERS DISPATCH --sequence 5 --force')
+  static override examples = examples(
+    'ORDERS DISPATCH --force',
+    'ORDERS DISPATCH --sequence 5 --force',
+  )
   static override args = consumerArgs
   static override flags = {
     all,
@@ -24,10 +27,20 @@ export default class ConsumerReset extends NatsCommand {
     const {args, flags} = await this.parse(ConsumerReset)
     const api = await this.jetstream()
     // The server does not respond to a reset if the consumer does not exist.
-    const {stream, consumer} = await pickBoth(api, args, {all: flags.all, select: !flags.force, mustExist: true})
+    const {stream, consumer} = await pickBoth(api, args, {
+      all: flags.all,
+      select: !flags.force,
+      mustExist: true,
+    })
     await checkFeatures(api, [{what: 'the reset of a consumer', version: '2.14.0'}])
     const title = `Consumer ${stream} > ${consumer}`
-    const reset = {kind: 'consumer', stream, consumer, action: 'reset', sequence: flags.sequence} as const
+    const reset = {
+      kind: 'consumer',
+      stream,
+      consumer,
+      action: 'reset',
+      sequence: flags.sequence,
+    } as const
     const forecasts = [await forecastLoss(api, title, reset)]
     const announcement = await this.confirmChange({effect: `reset the ${title}`, forecasts}, flags)
 

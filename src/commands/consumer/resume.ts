@@ -1,6 +1,12 @@
 import {CliError} from '../../lib/base/errors.ts'
 import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
+import {
+  areConsumers,
+  consumersArgs,
+  PATTERNS,
+  refuseAll,
+  selectConsumers,
+} from '../../lib/bulk/select.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
 import {confirmation} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
@@ -8,12 +14,19 @@ import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers
 import {all} from '../../lib/jetstream/pick.ts'
 import {counted, dateTime} from '../../lib/output/human.ts'
 
-type Resumed = {stream: string; consumer: string; paused: boolean; paused_until?: string; dry_run?: boolean}
+type Resumed = {
+  stream: string
+  consumer: string
+  paused: boolean
+  paused_until?: string
+  dry_run?: boolean
+}
 
 export default class ConsumerResume extends BulkCommand {
   readonly impact = 'writes'
   static override summary = 'Resume paused consumers'
-  static override description = `${PATTERNS} Of several consumers, those that are not paused are left out.`
+  static override description =
+    `${PATTERNS} Of several consumers, those that are not paused are left out.`
   static override examples = [
     '<%= config.bin %> consumer pause ORDERS DISPATCH 1h -f && <%= config.bin %> <%= command.id %> ORDERS DISPATCH -f',
   ]
@@ -35,9 +48,14 @@ export default class ConsumerResume extends BulkCommand {
       const effect = `resume ${counted(paused.length, 'consumer')} of Stream ${stream}`
       return this.changeSeveral({table: renderConsumers(paused), effect, steps}, flags)
     }
+
     const picked = {stream: args.stream, consumer: words[0]}
-    const {stream, consumer, info} = await pickConsumerInfo(api, picked, {all: flags.all, select: !flags.force})
+    const {stream, consumer, info} = await pickConsumerInfo(api, picked, {
+      all: flags.all,
+      select: !flags.force,
+    })
     if (!info.paused) throw new CliError(`${stream} > ${consumer} is not paused`)
+
     const effect = `resume Consumer ${stream} > ${consumer}, paused until ${pausedUntil(info)}`
     return this.changeOne({effect}, this.resume(api, stream, info), flags)
   }
@@ -50,7 +68,9 @@ export default class ConsumerResume extends BulkCommand {
       expected: resumed,
       run: async () => {
         await api.request(`CONSUMER.PAUSE.${stream}.${name}`)
-        this.log(`Consumer ${stream} > ${name} was resumed while previously paused until ${pausedUntil(info)}`)
+        this.log(
+          `Consumer ${stream} > ${name} was resumed while previously paused until ${pausedUntil(info)}`,
+        )
         return resumed
       },
     }

@@ -1,6 +1,12 @@
 import {UsageError} from '../../lib/base/errors.ts'
 import {BulkCommand, type BulkStep} from '../../lib/bulk/command.ts'
-import {areConsumers, consumersArgs, PATTERNS, refuseAll, selectConsumers} from '../../lib/bulk/select.ts'
+import {
+  areConsumers,
+  consumersArgs,
+  PATTERNS,
+  refuseAll,
+  selectConsumers,
+} from '../../lib/bulk/select.ts'
 import {renderConsumers} from '../../lib/consumer/table.ts'
 import {confirmation, examples} from '../../lib/flags/flags.ts'
 import {ifAvailable, type JetStreamApi} from '../../lib/jetstream/api.ts'
@@ -18,7 +24,11 @@ export default class ConsumerRm extends BulkCommand {
   static override summary = 'Delete consumers'
   static override description = PATTERNS
   static override aliases = ['consumer:delete', 'consumer:del']
-  static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --force', "ORDERS 'TEST_*' OLD --dry-run")
+  static override examples = examples(
+    'ORDERS DISPATCH',
+    'ORDERS DISPATCH --force',
+    "ORDERS 'TEST_*' OLD --dry-run",
+  )
   static override args = consumersArgs
   static override flags = {all: offerAll, ...confirmation}
 
@@ -27,19 +37,34 @@ export default class ConsumerRm extends BulkCommand {
     const {args, flags} = await this.parse(ConsumerRm)
     const words = args.consumer ?? []
     refuseAll(words, flags)
-    if (flags.force && words.length === 0)
+    if (flags.force && words.length === 0) {
       throw new UsageError('--force needs the names of the stream and of the consumer')
+    }
+
     const api = await this.jetstream()
 
     if (await areConsumers(api, args.stream, words)) {
       const stream = args.stream!
       const consumers = await selectConsumers(api, stream, words)
-      const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), consumers.length)]
-      const steps = consumers.map((info) => this.removal(api, stream, info.name, flags.force ? undefined : info))
+      const forecasts = [
+        forecastDeletedConsumers(stream, await infoForRemoval(api, stream), consumers.length),
+      ]
+      const steps = consumers.map((info) =>
+        this.removal(api, stream, info.name, flags.force ? undefined : info),
+      )
       const effect = `delete ${counted(consumers.length, 'consumer')} of Stream ${stream}`
-      return this.changeSeveral({table: renderConsumers(consumers), effect, forecasts, steps}, flags)
+      return this.changeSeveral(
+        {table: renderConsumers(consumers), effect, forecasts, steps},
+        flags,
+      )
     }
-    const {stream, consumer} = await pickBoth(api, {stream: args.stream, consumer: words[0]}, pickOptions(flags))
+
+    const {stream, consumer} = await pickBoth(
+      api,
+      {stream: args.stream, consumer: words[0]},
+      pickOptions(flags),
+    )
+
     const shown = flags.force ? undefined : await ifAvailable(consumerInfo(api, stream, consumer))
     const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), 1)]
     const effect = `delete Consumer ${stream} > ${consumer}`
@@ -47,7 +72,12 @@ export default class ConsumerRm extends BulkCommand {
   }
 
   /** @param shown the consumer as the user saw it before the question */
-  private removal(api: JetStreamApi, stream: string, name: string, shown: ConsumerInfo | undefined): BulkStep<Removed> {
+  private removal(
+    api: JetStreamApi,
+    stream: string,
+    name: string,
+    shown: ConsumerInfo | undefined,
+  ): BulkStep<Removed> {
     const removed = {stream, consumer: name, deleted: true}
     return {
       name,

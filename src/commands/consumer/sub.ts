@@ -34,8 +34,10 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     const api = await this.jetstream()
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
     const {ack_policy: policy, ack_wait: wait = 0, deliver_subject: subject} = info.config
+
     // With the ack policy flow_control, flow control acknowledges the messages.
-    const acknowledge = flags.ack && (policy === 'explicit' || policy === 'all') ? ('+ACK' as const) : undefined
+    const acknowledge =
+      flags.ack && (policy === 'explicit' || policy === 'all') ? ('+ACK' as const) : undefined
     const options = {
       printing,
       acknowledge,
@@ -47,11 +49,20 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     const output = new OutputStream()
     try {
       if (!isPush(info.config)) return await printMessages(api, info, output, options)
+
       const {interrupt} = this
-      const within = policy === 'flow_control' ? 'by flow control' : `within ${goDuration(Number(wait) / 1e6)}`
-      const confirmed = acknowledge || policy === 'flow_control' ? `acknowledged ${within}` : 'not acknowledged'
+      const within =
+        policy === 'flow_control' ? 'by flow control' : `within ${goDuration(Number(wait) / 1e6)}`
+      const confirmed =
+        acknowledge || policy === 'flow_control' ? `acknowledged ${within}` : 'not acknowledged'
       this.notice(`Subscribing to ${subject}: messages are ${confirmed}`)
-      await printMessages(api, info, output, {...options, quiet: true, group: flags['deliver-group'], interrupt})
+
+      await printMessages(api, info, output, {
+        ...options,
+        quiet: true,
+        group: flags['deliver-group'],
+        interrupt,
+      })
     } finally {
       await output.end()
     }

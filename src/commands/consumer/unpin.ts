@@ -9,23 +9,38 @@ export default class ConsumerUnpin extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Unpin the client of a priority group'
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS PINNED primary --force']
-  static override args = {...consumerArgs, group: Args.string({description: 'Priority group whose client is unpinned'})}
+  static override args = {
+    ...consumerArgs,
+    group: Args.string({description: 'Priority group whose client is unpinned'}),
+  }
   static override flags = {all, force}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerUnpin)
     const api = await this.jetstream()
-    const {stream, consumer, info} = await pickConsumerInfo(api, args, {all: flags.all, select: !flags.force})
+    const {stream, consumer, info} = await pickConsumerInfo(api, args, {
+      all: flags.all,
+      select: !flags.force,
+    })
     const {config, priority_groups} = info
-    if (config.priority_policy !== 'pinned_client')
+    if (config.priority_policy !== 'pinned_client') {
       throw new UsageError(`${stream} > ${consumer} pins no clients: it has no --pinned-groups`)
+    }
+
     const pinned = (priority_groups ?? []).filter(({pinned_client_id}) => pinned_client_id)
     if (pinned.length === 0) throw new CliError('no priority group has a pinned client')
+
     const choices = pinned.map(({group}) => ({name: group, value: group}))
-    const group = args.group ?? (await askChoice('Select a Group', 'the argument GROUP', choices, choices[0]!.value))
+    const group =
+      args.group ??
+      (await askChoice('Select a Group', 'the argument GROUP', choices, choices[0]!.value))
     const client = pinned.find((each) => each.group === group)?.pinned_client_id
     if (!client) throw new CliError(`priority group ${JSON.stringify(group)} has no pinned client`)
-    await this.confirm(`Really unpin client ${client} from ${stream} > ${consumer} > ${group}?`, flags)
+
+    await this.confirm(
+      `Really unpin client ${client} from ${stream} > ${consumer} > ${group}?`,
+      flags,
+    )
 
     await api.request(`CONSUMER.UNPIN.${stream}.${consumer}`, {group})
 

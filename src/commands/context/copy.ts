@@ -7,7 +7,9 @@ export default class ContextCopy extends ContextCommand {
   static override description =
     'Fails if the new name exists. As with `context add`, NATS_… variables in the environment are saved too.'
   static override aliases = ['cp']
-  static override examples = examples('prod staging --server nats://staging.example.net --description staging')
+  static override examples = examples(
+    'prod staging --server nats://staging.example.net --description staging',
+  )
   static override args = {
     source: Args.string({description: 'Context to copy', required: true}),
     name: Args.string({description: 'Name of the copy', required: true}),

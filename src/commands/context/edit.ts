@@ -13,7 +13,9 @@ export default class ContextEdit extends ContextCommand {
     '<%= config.bin %> <%= command.id %> prod',
     `EDITOR="sed -i 's/^url:.*/url: nats:\\/\\/b.example.net/'" <%= config.bin %> <%= command.id %> prod`,
   ]
-  static override args = {name: Args.string({description: 'Context to edit (default: choose from a list)'})}
+  static override args = {
+    name: Args.string({description: 'Context to edit (default: choose from a list)'}),
+  }
 
   async run() {
     const {args} = await this.parse(ContextEdit)

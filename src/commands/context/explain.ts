@@ -25,9 +25,17 @@ export default class ContextExplain extends NatsCommand {
   static override summary = 'Show where each connection setting comes from'
   static override description =
     'A flag takes precedence over the environment variable, then the context, then the default. --connect connects to each server and shows each step; the exit code is that of the failure, or 9 if only some servers fail.'
-  static override examples = examples('', 'local --connect', '--server tls://nats.example.com --connect')
-  static override args = {name: Args.string({description: 'Context to explain (default: the one in use)'})}
-  static override flags = {connect: Flags.boolean({summary: 'Connect to each server, and show each step'})}
+  static override examples = examples(
+    '',
+    'local --connect',
+    '--server tls://nats.example.com --connect',
+  )
+  static override args = {
+    name: Args.string({description: 'Context to explain (default: the one in use)'}),
+  }
+  static override flags = {
+    connect: Flags.boolean({summary: 'Connect to each server, and show each step'}),
+  }
 
   async run() {
     const {args, flags} = await this.parse(ContextExplain)
@@ -35,7 +43,9 @@ export default class ContextExplain extends NatsCommand {
 
     const settings = await this.settings()
     const logins = showLogins(settings)
-    const headline = settings.context ? `Connection with context "${settings.context}"` : 'Connection without a context'
+    const headline = settings.context
+      ? `Connection with context "${settings.context}"`
+      : 'Connection without a context'
     this.log(`${renderRecord(headline, settingsSections(settings, logins))}\n`)
     const explained: Explained = {
       context: settings.context ?? null,

@@ -12,7 +12,9 @@ export default class ContextInfo extends ContextCommand {
     '--connect connects with only the settings of the context, and fails if that fails. `context explain` shows the settings in use, including flags and variables.'
   static override aliases = ['show', 'v', 'view']
   static override examples = examples('', 'prod --json', 'local --connect')
-  static override args = {name: Args.string({description: 'Context to show (default: the selected one)'})}
+  static override args = {
+    name: Args.string({description: 'Context to show (default: the selected one)'}),
+  }
   static override flags = {connect: Flags.boolean({summary: 'Connect with the context'})}
 
   /** `--connect` adds `connection`. */

@@ -16,7 +16,10 @@ export default class ContextLs extends NatsCommand {
   static override examples = examples('', '--names', `--json`)
   static override flags = {
     names: Flags.boolean({summary: 'Print only the names, one per line'}),
-    completion: Flags.boolean({summary: 'Print NAME:DESCRIPTION lines for the completion of a shell', hidden: true}),
+    completion: Flags.boolean({
+      summary: 'Print NAME:DESCRIPTION lines for the completion of a shell',
+      hidden: true,
+    }),
   }
 
   /** Contexts have the format of their files; secrets are `***`. */
@@ -27,11 +30,16 @@ export default class ContextLs extends NatsCommand {
     const selected = selectedContext()
 
     for (const {error} of broken) this.warn(error.message)
-    const described = contexts.map(({name, context}) => [name, context.description.replace(/\s+/g, ' ')] as const)
+    const described = contexts.map(
+      ({name, context}) => [name, context.description.replace(/\s+/g, ' ')] as const,
+    )
+
     if (flags.completion) {
-      // In zsh (_describe) and in bash completions, a colon ends the name. They show the descriptions on a terminal, so
-      // control characters are removed.
-      for (const [name, text] of described) this.log(`${name.replaceAll(':', '\\:')}:${sanitize(text)}`)
+      // In zsh (_describe) and in bash completions, a colon ends the name. They show the
+      // descriptions on a terminal, so control characters are removed.
+      for (const [name, text] of described) {
+        this.log(`${name.replaceAll(':', '\\:')}:${sanitize(text)}`)
+      }
     } else if (flags.names) {
       for (const [name] of described) this.log(name)
     } else if (contexts.length === 0) {
@@ -42,8 +50,14 @@ export default class ContextLs extends NatsCommand {
         const marks = `${name === selected ? '*' : ''}${context.read_only ? READ_ONLY : ''}`
         return [name + marks, description, maskUrls(context.url)]
       })
-      this.log(renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {shorten: [1, 2], drop: [2]}))
+      this.log(
+        renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {
+          shorten: [1, 2],
+          drop: [2],
+        }),
+      )
     }
+
     return contexts.map((context) => maskedContext(context))
   }
 }

@@ -11,7 +11,9 @@ export default class ContextPrevious extends ContextCommand {
   async run() {
     await this.parse(ContextPrevious)
     const name = previousContext()
-    if (name === undefined) throw new NotFoundError('no context was selected before', 'select one: nats context select')
+    if (name === undefined) {
+      throw new NotFoundError('no context was selected before', 'select one: nats context select')
+    }
     return this.select(name)
   }
 }

@@ -1,5 +1,10 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {contextExists, notFound, removeContext, selectedContext} from '../../lib/connection/context/store.ts'
+import {
+  contextExists,
+  notFound,
+  removeContext,
+  selectedContext,
+} from '../../lib/connection/context/store.ts'
 import {pickContext} from '../../lib/context/command.ts'
 import {Args, confirmation, examples, override, yes} from '../../lib/flags/flags.ts'
 
@@ -10,7 +15,9 @@ export default class ContextRm extends NatsCommand {
     'Removing the selected context clears the selection. With --force a missing context is not an error.'
   static override aliases = ['remove']
   static override examples = examples('old --force')
-  static override args = {name: Args.string({description: 'Context to remove (default: choose from a list)'})}
+  static override args = {
+    name: Args.string({description: 'Context to remove (default: choose from a list)'}),
+  }
   static override flags = {...confirmation, force: override('Skip the confirmation'), yes}
 
   async run() {
@@ -18,12 +25,13 @@ export default class ContextRm extends NatsCommand {
     const name = args.name ?? (await pickContext('Which context to remove?'))
     const exists = contextExists(name)
     if (!exists && !flags.force) throw notFound(name)
-    if (flags['dry-run'])
+    if (flags['dry-run']) {
       return this.preview(
         exists ? `remove the context "${name}"` : `remove nothing: there is no context "${name}"`,
         {name, removed: exists, unselected: exists && selectedContext() === name},
         exists,
       )
+    }
     await this.confirm(`Remove the context "${name}"?`, {force: flags.force || flags.yes})
 
     if (!exists) return {name, removed: false, unselected: false}

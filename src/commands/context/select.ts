@@ -6,7 +6,9 @@ export default class ContextSelect extends ContextCommand {
   static override summary = 'Select the default context'
   static override aliases = ['switch', 'set']
   static override examples = examples('prod')
-  static override args = {name: Args.string({description: 'Context to select (default: choose from a list)'})}
+  static override args = {
+    name: Args.string({description: 'Context to select (default: choose from a list)'}),
+  }
 
   async run() {
     const {args} = await this.parse(ContextSelect)

@@ -12,7 +12,9 @@ export default class ContextUnselect extends NatsCommand {
 
     const name = await unselectContext()
 
-    this.log(name === undefined ? 'No context currently selected' : `Unselected the "${name}" context`)
+    this.log(
+      name === undefined ? 'No context currently selected' : `Unselected the "${name}" context`,
+    )
     return {unselected: name ?? null}
   }
 }

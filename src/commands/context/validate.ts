@@ -30,7 +30,9 @@ export default class ContextValidate extends NatsCommand {
     const failed = checks.filter(({result}) => !result.valid)
     if (failed.length === 0) return results
     const exitCode = args.name === undefined ? ExitCode.Failed : failed[0]!.exitCode
-    const faults = failed.flatMap(({result: {name, faults}}) => faults.map((fault) => `${name}: ${fault}`))
+    const faults = failed.flatMap(({result: {name, faults}}) =>
+      faults.map((fault) => `${name}: ${fault}`),
+    )
     const list = faults.length === 1 ? `: ${faults[0]}` : `\n  ${faults.join('\n  ')}`
     throw new CliError(`validation failed${list}`, {exitCode, result: results})
   }

@@ -13,7 +13,8 @@ export default class CounterDecrement extends NatsCommand {
   /** Numbers are exact, of any size. */
   async run() {
     const {args} = await this.parse(CounterDecrement)
-    const [subject, amount] = [args.subject, minus(0, parseAmount(args.value))]
+    const subject = args.subject
+    const amount = minus(0, parseAmount(args.value))
     const api = await this.jetstream()
     const {config} = await counterStream(api, subject)
 

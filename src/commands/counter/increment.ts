@@ -13,7 +13,8 @@ export default class CounterIncrement extends NatsCommand {
   /** Numbers are exact, of any size. */
   async run() {
     const {args} = await this.parse(CounterIncrement)
-    const [subject, amount] = [args.subject, parseAmount(args.value)]
+    const subject = args.subject
+    const amount = parseAmount(args.value)
     const api = await this.jetstream()
     const {config} = await counterStream(api, subject)
 

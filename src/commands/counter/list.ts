@@ -10,21 +10,28 @@ export default class CounterList extends NatsCommand {
   static override summary = 'List the counters of a stream'
   static override aliases = ['counter:l', 'counter:ls']
   static override examples = examples('"hits.>"', '--stream HITS --json')
-  static override args = {subject: Args.string({description: 'Only counters on this subject (wildcards allowed)'})}
+  static override args = {
+    subject: Args.string({description: 'Only counters on this subject (wildcards allowed)'}),
+  }
   static override flags = {stream}
 
   async run() {
     const {args, flags} = await this.parse(CounterList)
     const {subject} = args
-    if (subject === undefined && flags.stream === undefined)
+    if (subject === undefined && flags.stream === undefined) {
       throw new UsageError('no stream or subject specified', 'give a subject, or --stream')
-    if (subject !== undefined) checkSubject(refusePartialWildcards(subject, 'subject'), 'subject', {wildcards: true})
+    }
+    if (subject !== undefined) {
+      checkSubject(refusePartialWildcards(subject, 'subject'), 'subject', {wildcards: true})
+    }
     const api = await this.jetstream()
     const {config} = await counterStream(api, subject, flags.stream)
 
     const names = (await streamSubjects(api, config.name, subject)).map(({name}) => name).sort()
 
-    if (names.length === 0) throw new CliError('no counters found', {exitCode: ExitCode.NotFound, result: names})
+    if (names.length === 0) {
+      throw new CliError('no counters found', {exitCode: ExitCode.NotFound, result: names})
+    }
     this.log(names.join('\n'))
     return names
   }

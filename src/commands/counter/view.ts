@@ -1,5 +1,11 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {counterStream, readCounter, renderCounter, stream, subjectArg} from '../../lib/counter/counter.ts'
+import {
+  counterStream,
+  readCounter,
+  renderCounter,
+  stream,
+  subjectArg,
+} from '../../lib/counter/counter.ts'
 
 export default class CounterView extends NatsCommand {
   readonly impact = 'reads'

@@ -4,8 +4,19 @@ import {type Letter, messageKey} from '../../lib/dead-letters/letters.ts'
 import {isStored, type LetterWithMessage} from '../../lib/dead-letters/messages.ts'
 import type {LetterOrigin} from '../../lib/dead-letters/origin.ts'
 import {stoppedAfter} from '../../lib/dead-letters/problems.ts'
-import {checkAgain, GRACE_MS, type RemovalTarget, removeMessages} from '../../lib/dead-letters/remove.ts'
-import {changeFlags, idArg, needSelection, selectionFlags, selector} from '../../lib/dead-letters/select.ts'
+import {
+  checkAgain,
+  GRACE_MS,
+  type RemovalTarget,
+  removeMessages,
+} from '../../lib/dead-letters/remove.ts'
+import {
+  changeFlags,
+  idArg,
+  needSelection,
+  selectionFlags,
+  selector,
+} from '../../lib/dead-letters/select.ts'
 import {examples, Flags} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {checkDeletable} from '../../lib/jetstream/remove.ts'
@@ -30,7 +41,9 @@ export default class DeadLettersDrop extends NatsCommand {
   static override flags = {
     ...selectionFlags,
     ...changeFlags,
-    messages: Flags.boolean({summary: 'Also delete the messages from their streams, for all consumers'}),
+    messages: Flags.boolean({
+      summary: 'Also delete the messages from their streams, for all consumers',
+    }),
   }
 
   async run() {
@@ -50,6 +63,7 @@ export default class DeadLettersDrop extends NatsCommand {
       else if (origin?.config.retention === 'workqueue') stuck++
       items.push({letter, origin: flags.messages ? origin : undefined, held})
     }
+
     const origins = new Set(items.flatMap(({origin}) => origin ?? []))
     checkDeletable([...stores, ...origins].map(({config}) => config))
 
@@ -59,28 +73,45 @@ export default class DeadLettersDrop extends NatsCommand {
       decoder?.finish(result)
       return result
     }
-    if (stuck > 0)
+
+    if (stuck > 0) {
       this.notice(
         `Work queues keep ${counted(stuck, 'message')} that no consumer receives: add --messages to delete these, too`,
       )
+    }
+
     if (flags['dry-run']) return this.preview(`delete ${describe(items)}`, result)
     const streams = [...messagesOf(items), ...lettersOf(api, items)].map(({stream}) => stream)
-    const change = {effect: `delete ${describe(items)}`, question: `Delete ${describe(items)}?`, streams}
+    const change = {
+      effect: `delete ${describe(items)}`,
+      question: `Delete ${describe(items)}?`,
+      streams,
+    }
+
     const announcement = await this.confirmChange(change, flags)
     const exists = await checkAgain(api, origins, stores)
     const left = items.filter(({letter}) => exists(letter))
 
     this.grace = GRACE_MS
     const {interrupt} = this
-    // Messages are deleted first: after a failure, the remaining dead letters show what is left to do.
+
+    // Messages are deleted first: after a failure, the remaining dead letters show what is left to
+    // do.
     const messages = await removeMessages(messagesOf(left), announcement, interrupt)
-    const letters = await removeMessages(lettersOf(api, left), announcement, interrupt, messages.error)
+    const letters = await removeMessages(
+      lettersOf(api, left),
+      announcement,
+      interrupt,
+      messages.error,
+    )
     Object.assign(result, {deleted: letters.done, messages_deleted: messages.done})
+
     const steps = [
       {...messages, noun: 'message'},
       {...letters, noun: 'dead letter'},
     ]
     if (letters.error) throw stoppedAfter(steps, letters.error, result)
+
     this.reportDeletion(`Deleted ${describe(left)}`)
     decoder?.finish(result)
     return result
@@ -98,7 +129,10 @@ function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage
 const lettersOf = (api: JetStreamApi, items: Item[]): RemovalTarget[] =>
   items.map(({letter: {store, id}}) => ({api, stream: store, sequence: id}))
 
-/** The messages to delete. Each is returned once, although several consumers may have given up on it. */
+/**
+ * The messages to delete. Each is returned once, although several consumers may have given up on
+ * it.
+ */
 function messagesOf(items: Item[]): RemovalTarget[] {
   const messages = new Map<string, RemovalTarget>()
   for (const {letter, origin, held} of items) {
@@ -112,6 +146,9 @@ function messagesOf(items: Item[]): RemovalTarget[] {
 function describe(items: Item[]): string {
   const messages = messagesOf(items)
   const streams = [...new Set(messages.map(({stream}) => stream))]
-  const ofMessages = messages.length > 0 ? ` and ${counted(messages.length, 'message')} from ${streams.join(', ')}` : ''
+  const ofMessages =
+    messages.length > 0
+      ? ` and ${counted(messages.length, 'message')} from ${streams.join(', ')}`
+      : ''
   return `${counted(items.length, 'dead letter')}${ofMessages}`
 }

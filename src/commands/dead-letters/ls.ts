@@ -14,7 +14,11 @@ export default class DeadLettersLs extends NatsCommand {
 
 The list does not contain the messages. Work queues and interest streams delete a message as soon as a client terminates it: it is "no longer stored".`
   static override aliases = ['dead-letters:list']
-  static override examples = examples('', 'ORDERS DISPATCH --since 2h', `--expression 'data contains "acme"'`)
+  static override examples = examples(
+    '',
+    'ORDERS DISPATCH --since 2h',
+    `--expression 'data contains "acme"'`,
+  )
   static override args = {
     stream: Args.string({description: 'Only messages of this stream'}),
     consumer: Args.string({description: 'Only messages that this consumer gave up on'}),
@@ -29,7 +33,10 @@ The list does not contain the messages. Work queues and interest streams delete 
     const {args, flags} = await this.parse(DeadLettersLs)
     for (const name of ['stream', 'consumer'] as const) {
       if (args[name] === undefined || flags[name] === undefined) continue
-      throw new UsageError(`--${name} and the argument ${name.toUpperCase()} contradict each other`, 'give one of them')
+      throw new UsageError(
+        `--${name} and the argument ${name.toUpperCase()} contradict each other`,
+        'give one of them',
+      )
     }
 
     const decoder = await this.decoder(flags)
@@ -38,7 +45,9 @@ The list does not contain the messages. Work queues and interest streams delete 
 
     const letters: LetterSummary[] = []
     for await (const found of selected.read()) letters.push(toLetterSummary(found))
-    letters.sort((a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareIntegers(a.id, b.id))
+    letters.sort(
+      (a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareIntegers(a.id, b.id),
+    )
 
     this.log(letters.length > 0 ? renderLetters(letters) : 'No dead letters')
     decoder?.finish(letters)

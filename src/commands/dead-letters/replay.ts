@@ -2,8 +2,17 @@ import {NatsCommand} from '../../lib/command.ts'
 import {HELD_STREAM} from '../../lib/dead-letters/held.ts'
 import {countEach, stoppedAfter} from '../../lib/dead-letters/problems.ts'
 import {checkAgain, GRACE_MS} from '../../lib/dead-letters/remove.ts'
-import {type Missing, type Original, readOriginals} from '../../lib/dead-letters/replay/originals.ts'
-import {checkAsConfirmed, listDeleted, type Plan, planReplay} from '../../lib/dead-letters/replay/plan.ts'
+import {
+  type Missing,
+  type Original,
+  readOriginals,
+} from '../../lib/dead-letters/replay/originals.ts'
+import {
+  checkAsConfirmed,
+  listDeleted,
+  type Plan,
+  planReplay,
+} from '../../lib/dead-letters/replay/plan.ts'
 import {performReplay, type Replayed} from '../../lib/dead-letters/replay/publish.ts'
 import {
   checkComplete,
@@ -45,7 +54,10 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     '--stream ORDERS --since 2h --dry-run',
     '--all --to orders.retry --force',
   )
-  static override exitCodes = {9: 'some messages were not published', 10: '--dry-run found messages to publish'}
+  static override exitCodes = {
+    9: 'some messages were not published',
+    10: '--dry-run found messages to publish',
+  }
   static override args = {id: idArg}
   static override flags = {
     ...selectionFlags,
@@ -66,6 +78,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const selected = await select(api)
     const hasStores = selected.stores.length > 1
     checkDeletable(selected.stores.map(({config}) => config))
+
     const {originals, missing} = await readOriginals(selected.read())
     let plan = await planReplay(api, originals, {all: selected.all, to, warn: this.warn})
     if (originals.length + missing.length === 0) {
@@ -77,18 +90,29 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
     this.announcePlan(plan, missing, hasStores)
     const isChange = plan.copies.length + plan.earlier.length > 0
-    if (flags['dry-run']) return this.preview(`publish ${describePlan(plan, to)}`, toResult(plan, missing), isChange)
+    if (flags['dry-run']) {
+      return this.preview(`publish ${describePlan(plan, to)}`, toResult(plan, missing), isChange)
+    }
+
     const description = describePlan(plan, to)
     const stores = selected.stores.map(({config}) => config.name)
     const origins = [...originals, ...listDeleted(plan)].map(({config}) => config.name)
     const streams = [...stores, ...origins, HELD_STREAM]
     const change = {effect: `publish ${description}`, question: `Publish ${description}?`, streams}
-    const announcement = await (isChange ? this.confirmChange(change, flags) : this.announceLoss(change, flags))
+    const announcement = await (isChange
+      ? this.confirmChange(change, flags)
+      : this.announceLoss(change, flags))
+
     if (flags.force) this.announceEffects(plan, to)
     else if (isChange) plan = await this.planAgain(api, plan, originals, selected, to)
 
     this.grace = GRACE_MS
-    const replayed = await performReplay(api, plan, {announcement, warn: this.warn, interrupt: this.interrupt})
+    const replayed = await performReplay(api, plan, {
+      announcement,
+      warn: this.warn,
+      interrupt: this.interrupt,
+    })
+
     const result = toResult(plan, missing, replayed)
     this.report(plan, replayed, hasStores, result)
     checkComplete(plan, replayed, missing, result)
@@ -100,10 +124,17 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     for (const [problem, count] of countEach(listProblems(missing))) {
       this.notice(`Skipping ${counted(count, 'message')}: ${problem}`)
     }
+
     if (plan.earlier.length > 0) {
-      this.notice(`Skipping ${counted(plan.earlier.length, 'message')}: published by an earlier run`)
+      this.notice(
+        `Skipping ${counted(plan.earlier.length, 'message')}: published by an earlier run`,
+      )
     }
-    for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) this.warn(line)
+
+    for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) {
+      this.warn(line)
+    }
+
     if (plan.inTheWay.length > 0) {
       this.notice(
         `To make room for the copies, ${describeOriginals(plan.inTheWay)} must move to stream ${HELD_STREAM} first`,
@@ -113,16 +144,32 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
   /** Says what the question would have said. */
   private announceEffects(plan: Plan, to: string | undefined): void {
-    if (plan.others.length > 0 && to === undefined) this.notice(`The copies are ${describeOthers(plan, to)}`)
-    for (const loss of plan.losses) this.warn(this.withTarget(`WARNING: publishing deletes ${describeLoss(loss)}`))
+    if (plan.others.length > 0 && to === undefined) {
+      this.notice(`The copies are ${describeOthers(plan, to)}`)
+    }
+    for (const loss of plan.losses) {
+      this.warn(this.withTarget(`WARNING: publishing deletes ${describeLoss(loss)}`))
+    }
   }
 
   /** Other commands and clients go on while the user reads the question. */
-  private async planAgain(api: JetStreamApi, confirmed: Plan, originals: Original[], selected: Selected, to?: string) {
-    const exists = await checkAgain(api, new Set(originals.map(({origin}) => origin)), selected.stores)
+  private async planAgain(
+    api: JetStreamApi,
+    confirmed: Plan,
+    originals: Original[],
+    selected: Selected,
+    to?: string,
+  ) {
+    const exists = await checkAgain(
+      api,
+      new Set(originals.map(({origin}) => origin)),
+      selected.stores,
+    )
     const left = originals.filter(({letters}) => letters.some(exists))
     const resolved = originals.length - left.length
-    if (resolved > 0) this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
+    if (resolved > 0) {
+      this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
+    }
 
     // The first plan has printed the warnings.
     const plan = await planReplay(api, left, {all: selected.all.filter(exists), to, warn: () => {}})
@@ -139,6 +186,12 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
     if (deleted.size > 0) this.reportDeletion(`Deleted ${describeOriginals([...deleted])}`)
     if (letters > 0) this.reportDeletion(`Deleted ${counted(letters, 'dead letter')}`)
-    if (stopped) throw stoppedAfter([{done: published, planned: plan.copies.length, noun: 'message'}], stopped, result)
+    if (stopped) {
+      throw stoppedAfter(
+        [{done: published, planned: plan.copies.length, noun: 'message'}],
+        stopped,
+        result,
+      )
+    }
   }
 }

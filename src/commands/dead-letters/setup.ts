@@ -33,7 +33,9 @@ Any other stream with the same subjects works as well, for example one in a file
   static override flags = withFallbacks(
     {
       'max-age': durationLimit({summary: 'Maximum age of dead letters'}),
-      'max-bytes': sizeLimit(-1)({summary: 'Maximum size; the oldest dead letters are deleted first'}),
+      'max-bytes': sizeLimit(-1)({
+        summary: 'Maximum size; the oldest dead letters are deleted first',
+      }),
       replicas: count({summary: 'Number of replicas'}),
     },
     {'max-age': '30d', 'max-bytes': '64MiB', replicas: '3 in a cluster, otherwise 1'},
@@ -42,18 +44,24 @@ Any other stream with the same subjects works as well, for example one in a file
   async run() {
     const {flags} = await this.parse(DeadLettersSetup)
     const api = await this.jetstream()
+
     const stores = await deadLetterStreams(api)
     const [existing] = stores
     if (existing) {
       for (const store of stores) checkStore(store)
       this.log(`Stream ${existing.config.name} already stores dead letters, and was not changed`)
+
       const missing = findMissingSubjects(stores)
-      if (missing.length > 0)
+      if (missing.length > 0) {
         this.notice(`It does not keep all of them. To change that: ${editLine(existing, missing)}`)
-      for (const {config} of stores) {
-        if (config.deny_delete)
-          this.warn(`${config.name} does not allow deleting messages: replay and drop cannot work`)
       }
+
+      for (const {config} of stores) {
+        if (config.deny_delete) {
+          this.warn(`${config.name} does not allow deleting messages: replay and drop cannot work`)
+        }
+      }
+
       return existing
     }
 
@@ -61,6 +69,7 @@ Any other stream with the same subjects works as well, for example one in a file
       {effect: `create Stream ${DEFAULT_STORE}`, streams: [DEFAULT_STORE]},
       {},
     )
+
     const create = (replicas: number) =>
       createStream(
         api,
@@ -74,10 +83,17 @@ Any other stream with the same subjects works as well, for example one in a file
         },
         announcement,
       )
+
     const hasClusterName = !api.isForeign && Boolean(api.connection.info?.cluster)
     const info = await create(flags.replicas ?? (hasClusterName ? 3 : 1)).catch((error) => {
       // A single leaf node has a cluster name, too.
-      if (flags.replicas === undefined && error instanceof ApiError && error.errCode === NOT_CLUSTERED) return create(1)
+      if (
+        flags.replicas === undefined &&
+        error instanceof ApiError &&
+        error.errCode === NOT_CLUSTERED
+      ) {
+        return create(1)
+      }
       throw error
     })
 
@@ -92,16 +108,22 @@ function checkStore(store: StreamInfo): void {
   const exitCode = ExitCode.Conflict
   const defect = findStoreDefect(store)
   if (defect) {
-    throw new CliError(`stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`, {
-      exitCode,
-      hint: `change that, or free the subjects below ${OF_CONSUMERS} and run setup again: only one stream can have them`,
-    })
+    throw new CliError(
+      `stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`,
+      {
+        exitCode,
+        hint: `change that, or free the subjects below ${OF_CONSUMERS} and run setup again: only one stream can have them`,
+      },
+    )
   }
   if (perConsumer > 0) {
-    throw new CliError(`stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`, {
-      exitCode,
-      hint: `remove the limit: nats stream edit ${shellWord(name)} --max-msgs-per-subject=-1`,
-    })
+    throw new CliError(
+      `stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`,
+      {
+        exitCode,
+        hint: `remove the limit: nats stream edit ${shellWord(name)} --max-msgs-per-subject=-1`,
+      },
+    )
   }
 }
 

@@ -26,7 +26,8 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
 
   async run() {
     const {args, flags} = await this.parse(DeadLettersShow)
-    // The selector evaluates --expression, because it applies to the dead letter, not only to its message.
+    // The selector evaluates --expression, because it applies to the dead letter, not only to its
+    // message.
     const printing = await this.printing({...flags, expression: undefined}, 'stored')
     const selecting = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
     const select = selector({...flags, ...args}, selecting, this.warn)
@@ -35,6 +36,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     const {decoder, form, format} = printing
     const writer = new MessageWriter('', printing)
     const {output} = writer
+
     for await (const found of selected.read()) {
       const {letter, message, problem} = found
       if (form === 'json') {
@@ -42,12 +44,15 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
         this.emit(toLetterRecord(found))
         continue
       }
+
       if (form === 'text' && !format) output.writeText(`${renderLetter(letter, problem)}\n\n`)
       else if (!message) this.warn(renderLetter(letter, problem))
+
       if (message) writer.write({...message, stream: letter.stream})
       output.commit()
       await output.busy
     }
+
     await output.end()
     decoder?.finish()
   }

@@ -4,7 +4,13 @@ import {CliError} from '../../lib/base/errors.ts'
 import {largest} from '../../lib/base/integers.ts'
 import {toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {type ErrorCode, entryFaults, errorsFlag, NO_ERROR, readErrorCodes} from '../../lib/error-codes/table.ts'
+import {
+  type ErrorCode,
+  entryFaults,
+  errorsFlag,
+  NO_ERROR,
+  readErrorCodes,
+} from '../../lib/error-codes/table.ts'
 import {Args, countArg, examples} from '../../lib/flags/flags.ts'
 import {parseYaml} from '../../lib/formats/yaml.ts'
 import {isObject} from '../../lib/jetstream/api.ts'
@@ -24,7 +30,10 @@ export default class ErrorsEdit extends NatsCommand {
     code: countArg({description: 'Number of the error'}),
   }
   static override flags = {
-    errors: {...errorsFlag, summary: 'Table to copy an error from if FILE does not have it (default: built in)'},
+    errors: {
+      ...errorsFlag,
+      summary: 'Table to copy an error from if FILE does not have it (default: built in)',
+    },
   }
 
   async run() {
@@ -35,7 +44,8 @@ export default class ErrorsEdit extends NatsCommand {
     const number = args.code ?? largest(numbers, 9999) + 1
     const present = errors.findIndex(({error_code}) => error_code === number)
     const index = present < 0 ? errors.length : present
-    const known = errors[index] ?? readErrorCodes(flags.errors).find(({error_code}) => error_code === number)
+    const known =
+      errors[index] ?? readErrorCodes(flags.errors).find(({error_code}) => error_code === number)
     const text = errorToYaml(known ?? {...NO_ERROR, code: 400, error_code: number})
 
     const saved = await editText(
@@ -71,14 +81,25 @@ function errorToYaml(error: ErrorCode): string {
   return fields.join('\n')
 }
 
-/** Reads an edited error. @param others in the same table @throws CliError with its faults */
+/**
+ * Reads an edited error.
+ *
+ * @param others in the same table
+ * @throws CliError with its faults
+ */
 function errorFromYaml(text: string, others: ErrorCode[]): ErrorCode {
   const lineCounter = new LineCounter()
   const document = parseYaml(text, {lineCounter, prettyErrors: false})
   const [fault] = document.errors
-  if (fault) throw new CliError(`not YAML: line ${lineCounter.linePos(fault.pos[0]).line || 1}: ${fault.message}`)
+  if (fault) {
+    throw new CliError(
+      `not YAML: line ${lineCounter.linePos(fault.pos[0]).line || 1}: ${fault.message}`,
+    )
+  }
+
   const fields: unknown = document.toJS()
   if (!isObject(fields)) throw new CliError('fields are written as NAME: VALUE')
+
   const error = conform(fields as ErrorCode, NO_ERROR)
   const faults = entryFaults([...others, error]).at(-1)!
   if (faults.length > 0) throw new CliError(faults.join(', '))

@@ -23,7 +23,10 @@ export default class ErrorsLookup extends NatsCommand {
     const {args, flags} = await this.parse(ErrorsLookup)
     const errors = readErrorCodes(flags.errors)
     const wanted = args.code.toLowerCase()
-    const error = errors.find(({error_code, constant}) => [`${error_code}`, constant.toLowerCase()].includes(wanted))
+    const error = errors.find(({error_code, constant}) =>
+      [`${error_code}`, constant.toLowerCase()].includes(wanted),
+    )
+
     if (!error) {
       const near = nearest(
         args.code,
@@ -41,7 +44,9 @@ export default class ErrorsLookup extends NatsCommand {
       'Go Index Constant': constant,
     }
     this.log(renderRecord(`NATS Error Code: ${number}`, [{rows: Object.entries(rows)}]))
-    this.log(`\n${wrap(help || 'No further information available', Math.min(columns(), 120)).join('\n')}`)
+    this.log(
+      `\n${wrap(help || 'No further information available', Math.min(columns(), 120)).join('\n')}`,
+    )
     return error
   }
 }

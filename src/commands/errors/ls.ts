@@ -20,7 +20,10 @@ export default class ErrorsLs extends NatsCommand {
   static override aliases = ['errors:list']
   static override examples = examples('', '"stream name" description --reverse')
   static override args = {
-    match: Args.string({default: '.', description: 'Regular expression to match description, comment or name'}),
+    match: Args.string({
+      default: '.',
+      description: 'Regular expression to match description, comment or name',
+    }),
     sort: Args.string({
       options: Object.keys(ORDERS),
       default: 'code',
@@ -36,12 +39,17 @@ export default class ErrorsLs extends NatsCommand {
     const {args, flags} = await this.parse(ErrorsLs)
     const pattern = readPattern('MATCH', args.match, 'i')
     const texts = ({description, comment, constant}: ErrorCode) => [description, comment, constant]
-    const found = readErrorCodes(flags.errors).filter((error) => texts(error).some((text) => pattern.test(text)))
+    const found = readErrorCodes(flags.errors).filter((error) =>
+      texts(error).some((text) => pattern.test(text)),
+    )
     if (found.length === 0) throw new NotFoundError(`no errors match ${quote(args.match)}`)
 
     const order = ORDERS[args.sort]!
-    found.sort((a, b) => (a[order] < b[order] ? -1 : a[order] > b[order] ? 1 : a.error_code - b.error_code))
+    found.sort((a, b) =>
+      a[order] < b[order] ? -1 : a[order] > b[order] ? 1 : a.error_code - b.error_code,
+    )
     if (flags.reverse) found.reverse()
+
     this.log(() => {
       const head = ['NATS Code', 'HTTP Error Code', 'Description', 'Comment', 'Go Constant']
       const rows = found.map((error) => [error.error_code, error.code, ...texts(error)])

@@ -16,14 +16,22 @@ export default class ErrorsValidate extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(ErrorsValidate)
     const file = args.file ?? flags.errors
-    if (file === undefined) throw new UsageError('no file given', 'name it: nats errors validate errors.json')
-    if (args.file !== undefined && flags.errors !== undefined)
+    if (file === undefined) {
+      throw new UsageError('no file given', 'name it: nats errors validate errors.json')
+    }
+    if (args.file !== undefined && flags.errors !== undefined) {
       throw new UsageError('the file is given twice, as FILE and by --errors')
+    }
 
-    const errors = parseErrorCodes(inputName(file), await readInputText(file, {signal: this.interrupt}))
+    const errors = parseErrorCodes(
+      inputName(file),
+      await readInputText(file, {signal: this.interrupt}),
+    )
     const faults = entryFaults(errors).flatMap((found, i) => {
       const {error_code: number, constant} = errors[i]!
-      return found.length > 0 ? [`${number || constant || `entry ${i + 1}`} failed: ${found.join(', ')}`] : []
+      return found.length > 0
+        ? [`${number || constant || `entry ${i + 1}`} failed: ${found.join(', ')}`]
+        : []
     })
     const result = {file, errors: errors.length, faults}
 

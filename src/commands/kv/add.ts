@@ -28,7 +28,10 @@ export default class KvAdd extends NatsCommand {
     const config = newKvConfig(args.bucket, flags)
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss({effect: `create bucket ${args.bucket}`, forecasts}, {})
+    const announcement = await this.announceLoss(
+      {effect: `create bucket ${args.bucket}`, forecasts},
+      {},
+    )
 
     const info = await createBucket(api, KV, config, announcement)
 

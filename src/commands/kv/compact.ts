@@ -18,7 +18,11 @@ export default class KvCompact extends NatsCommand {
   static override flags = {
     ...confirmation,
     ...withFallbacks(
-      {'older-than': duration({summary: 'Also remove delete markers older than this; 0s removes all'})},
+      {
+        'older-than': duration({
+          summary: 'Also remove delete markers older than this; 0s removes all',
+        }),
+      },
       {'older-than': '30m'},
     ),
   }
@@ -31,11 +35,18 @@ export default class KvCompact extends NatsCommand {
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
       const found = await compact(bucket, options)
-      return this.preview(`remove ${describe(found)}`, {bucket: bucket.name, ...found}, found.purged > 0)
+      return this.preview(
+        `remove ${describe(found)}`,
+        {bucket: bucket.name, ...found},
+        found.purged > 0,
+      )
     }
     const question = `Purge all historic values and audit trails for deleted keys in bucket ${bucket.name}?`
     const effect = `compact bucket ${bucket.name}`
-    const announcement = await this.confirmChange({effect, question, streams: [bucket.stream]}, flags)
+    const announcement = await this.confirmChange(
+      {effect, question, streams: [bucket.stream]},
+      flags,
+    )
 
     const removed = await compact(bucket, options, announcement)
 

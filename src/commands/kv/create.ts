@@ -12,7 +12,10 @@ export default class KvCreate extends NatsCommand {
   static override summary = 'Create a key, and fail if it exists'
   static override description =
     'A deleted or expired key can be created again. If the key has a value, the exit code is 8 and the error shows its revision. The TTL applies to this value only, not to later values of the key. In a bucket with a history greater than 1, servers since 2.12 raise it to at least the marker TTL of the bucket.'
-  static override examples = examples('CONFIG app.lock host-1', 'CONFIG app.session token --ttl 30s')
+  static override examples = examples(
+    'CONFIG app.lock host-1',
+    'CONFIG app.session token --ttl 30s',
+  )
   static override args = {bucket: bucketArg, key: newKeyArg, value: valueArg}
   static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
 
@@ -22,9 +25,13 @@ export default class KvCreate extends NatsCommand {
     const {key} = args
     const encoder = await this.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    const {subject_delete_marker_ttl: least = 0, max_msgs_per_subject: history = 1} = bucket.info?.config ?? {}
-    if (flags.ttl !== undefined && flags.ttl < least && history > 1)
-      this.notice(`Servers since 2.12 raise the TTL to ${span(least)}, the marker TTL of bucket ${bucket.name}`)
+    const {subject_delete_marker_ttl: least = 0, max_msgs_per_subject: history = 1} =
+      bucket.info?.config ?? {}
+    if (flags.ttl !== undefined && flags.ttl < least && history > 1) {
+      this.notice(
+        `Servers since 2.12 raise the TTL to ${span(least)}, the marker TTL of bucket ${bucket.name}`,
+      )
+    }
 
     const given = await readValue(bucket, args.value, this.notice)
     const {value, headers} = encodeValue(bucket, key, given, encoder)

@@ -25,7 +25,10 @@ export default class KvDel extends NatsCommand {
     'Deleting a key adds a delete marker, which watchers see, and keeps its history. `purge` removes the history too.'
   static override aliases = ['kv:rm']
   static override examples = examples('CONFIG app.theme --force', 'CONFIG --force')
-  static override args = {bucket: bucketArg, key: Args.string({description: 'Key; without it the bucket is deleted'})}
+  static override args = {
+    bucket: bucketArg,
+    key: Args.string({description: 'Key; without it the bucket is deleted'}),
+  }
   static override flags = removalFlags('KEY')
 
   /** `revision` is that of the delete marker. */
@@ -38,21 +41,36 @@ export default class KvDel extends NatsCommand {
       const effect = `delete bucket ${name}${describeContent(shown)}`
       if (flags['dry-run']) return this.preview(effect, removedBucket(name, shown))
       const question = flags.force ? undefined : await this.composeQuestion(api, name)
-      const announcement = await this.confirmChange({effect, question, streams: [toStreamName(KV, name)]}, flags)
+      const announcement = await this.confirmChange(
+        {effect, question, streams: [toStreamName(KV, name)]},
+        flags,
+      )
 
-      const removed = await removeBucket(api, KV, name, flags.force ? undefined : shown, announcement)
+      const removed = await removeBucket(
+        api,
+        KV,
+        name,
+        flags.force ? undefined : shown,
+        announcement,
+      )
 
       this.reportDeletion(`Deleted bucket ${name}${describeContent(removed)}`)
       return removedBucket(name, removed)
     }
+
     const key = checkKey(args.key!)
     const bucket = await Bucket.open(await this.jetstream(), name)
     const hasValue = await checkHasValue(bucket, key, this.notice)
-    if (flags['dry-run'])
-      return this.preview(`${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`, {
-        bucket: name,
-        key,
-      })
+    if (flags['dry-run']) {
+      return this.preview(
+        `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`,
+        {
+          bucket: name,
+          key,
+        },
+      )
+    }
+
     await this.confirm(`Delete key ${name} > ${key}?`, flags)
 
     const revision = await deleteKey(bucket, key)

@@ -29,32 +29,43 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
     const {first, second} = args
     const keys = (args.key ?? []).map(checkPattern)
     for (const name of [first, second]) checkBucket(bucketOf(name))
-    const [one, other] = [await this.openBucket(first), await this.openBucket(second)]
+    const one = await this.openBucket(first)
+    const other = await this.openBucket(second)
 
     const output = new OutputStream()
     const text = ({key, difference}: KeyDifference) =>
-      difference === 'value' ? `differs: ${key}` : `only in ${difference === 'only_first' ? first : second}: ${key}`
+      difference === 'value'
+        ? `differs: ${key}`
+        : `only in ${difference === 'only_first' ? first : second}: ${key}`
     const counts = await diffBuckets(one, other, {
       keys,
       output,
       warn: this.warn,
-      report: (difference) => output.writeText(`${this.jsonOutput ? toJson(difference) : text(difference)}\n`),
+      report: (difference) =>
+        output.writeText(`${this.jsonOutput ? toJson(difference) : text(difference)}\n`),
     })
 
     this.notice(summary(counts, first, second))
-    if (counts.value + counts.only_first + counts.only_second > 0) throw new Exit(ExitCode.Different)
+    if (counts.value + counts.only_first + counts.only_second > 0) {
+      throw new Exit(ExitCode.Different)
+    }
   }
 
   private async openBucket(name: string): Promise<Bucket> {
     const slash = name.lastIndexOf('/')
-    const api = slash < 0 ? await this.jetstream() : await this.connectJetStream(name.slice(0, slash))
+    const api =
+      slash < 0 ? await this.jetstream() : await this.connectJetStream(name.slice(0, slash))
     return Bucket.open(api, bucketOf(name))
   }
 }
 
 const bucketOf = (name: string) => name.slice(name.lastIndexOf('/') + 1)
 
-function summary({equal, value, only_first, only_second}: DiffCounts, first: string, second: string): string {
+function summary(
+  {equal, value, only_first, only_second}: DiffCounts,
+  first: string,
+  second: string,
+): string {
   const only = `${number(only_first)} only in ${first}, ${number(only_second)} only in ${second}`
   return `${counted(equal, 'key')} the same, ${number(value)} with other values, ${only}`
 }

@@ -36,16 +36,22 @@ ${TTL_NOTE}`
     const {editText} = await import('../../lib/output/programs.ts')
     const revision = await editText(
       {file: `${key.replaceAll(/[^\w.-]/g, '_')}.txt`, text, what: `${bucket.name} > ${key}`},
-      (edited) => (edited.endsWith(ending) ? edited.slice(0, edited.length - ending.length) : edited),
+      (edited) =>
+        edited.endsWith(ending) ? edited.slice(0, edited.length - ending.length) : edited,
       async (edited) => {
         const changed = Buffer.from(edited)
         if (changed.equals(value)) return expected
-        return putValue(bucket, key, encodeValue(bucket, key, changed, encoder).value, {expected, headers})
+        return putValue(bucket, key, encodeValue(bucket, key, changed, encoder).value, {
+          expected,
+          headers,
+        })
       },
     )
 
     this.notice(
-      revision === expected ? 'No difference in value' : `Wrote revision ${revision} of ${bucket.name} > ${key}`,
+      revision === expected
+        ? 'No difference in value'
+        : `Wrote revision ${revision} of ${bucket.name} > ${key}`,
     )
     return {bucket: bucket.name, key, revision}
   }
@@ -53,15 +59,22 @@ ${TTL_NOTE}`
 
 const NEWLINE = 10
 
-/** The text of a value, which may be compressed. @throws CliError if it is not text */
+/**
+ * The text of a value, which may be compressed.
+ *
+ * @throws CliError if it is not text
+ */
 async function textOf({bucket, key, value, headers}: Entry): Promise<Buffer> {
   const name = `the value of ${bucket} > ${key}`
   const {format, compression} = readBodyKind(headers) ?? {}
+
   // JSON cannot represent all types of other formats.
-  if (format && format !== 'json')
+  if (format && format !== 'json') {
     throw new CliError(`${name} is ${format}, not text`, {
       hint: '`nats kv get --decode` and `nats kv put --encode` convert it',
     })
+  }
+
   const codec = (await loadCompressions((known) => known === compression)).get(compression)
   let text = value
   try {
@@ -69,6 +82,7 @@ async function textOf({bucket, key, value, headers}: Entry): Promise<Buffer> {
   } catch (error) {
     throw new CliError(`${name} cannot be read as ${compression}: ${(error as Error).message}`)
   }
+
   if (!isUtf8(text)) throw new CliError(`${name} is not text`)
   return text
 }

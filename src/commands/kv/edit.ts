@@ -35,13 +35,21 @@ export default class KvEdit extends BucketEditCommand {
   }
 
   /** Stores the mirrored keys under the name of this bucket. */
-  private async adoptKeys(api: JetStreamApi, before: StreamInfo, announcement: Announcement): Promise<StreamInfo> {
+  private async adoptKeys(
+    api: JetStreamApi,
+    before: StreamInfo,
+    announcement: Announcement,
+  ): Promise<StreamInfo> {
     const {adoptKeys} = await import('../../lib/kv/detach.ts')
     const {interrupt: signal, warn} = this
     const bucket = toBucketName(KV, before.config.name)!
     const {stored, removed} = await adoptKeys(api, before, {signal, warn, announcement})
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
-    if (removed > 0) this.reportDeletion(`Removed ${counted(removed, 'message')} under the name of the origin`)
+
+    if (removed > 0) {
+      this.reportDeletion(`Removed ${counted(removed, 'message')} under the name of the origin`)
+    }
+
     const {lag = 0} = before.mirror!
     if (lag > 0) this.warn(`WARNING: ${counted(lag, 'message')} of the origin had not been copied`)
     return bucketInfo(api, KV, bucket)

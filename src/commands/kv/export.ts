@@ -31,6 +31,8 @@ export default class KvExport extends NatsCommand<EntryRecord> {
     for (const key of keys) checkPattern(key)
     const bucket = await Bucket.open(await this.jetstream(), name)
     const count = await exportBucket(bucket, {keys, history, file, warn, interrupt})
-    this.notice(`Exported ${counted(count, history ? 'revision' : 'key')} of ${name}${file ? ` to ${file}` : ''}`)
+    this.notice(
+      `Exported ${counted(count, history ? 'revision' : 'key')} of ${name}${file ? ` to ${file}` : ''}`,
+    )
   }
 }

@@ -12,7 +12,8 @@ import {readShownValue} from '../../lib/kv/read.ts'
 export default class KvGet extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'
   static override summary = 'Get a value'
-  static override description = `Values that are not UTF-8 are shown in base64; --raw prints the exact bytes.
+  static override description =
+    `Values that are not UTF-8 are shown in base64; --raw prints the exact bytes.
 
 For a key with wildcards the newest value of each matching key is shown; with --json, one per line.`
   static override examples = examples(
@@ -35,7 +36,10 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const printing = await this.printing(flags, 'entry')
     if (isPattern(key)) return this.getMany(bucket, key, flags, printing)
 
-    const found = await readShownValue(await this.jetstream(), bucket, key, {revision, warn: this.warn})
+    const found = await readShownValue(await this.jetstream(), bucket, key, {
+      revision,
+      warn: this.warn,
+    })
 
     const {format, decoder} = printing
     const entry = decodeEntry(found, decoder)
@@ -50,11 +54,13 @@ For a key with wildcards the newest value of each matching key is shown; with --
     {revision, raw}: {revision?: unknown; raw?: boolean},
     printing: Printing,
   ) {
-    if (raw || revision !== undefined)
+    if (raw || revision !== undefined) {
       throw new UsageError(
         `--${raw ? 'raw' : 'revision'} is about one key, and ${pattern} stands for many`,
         '--json has the bytes of each value, kv history its revisions',
       )
+    }
+
     const {writeValues} = await import('../../lib/kv/render.ts')
     const bucket = await Bucket.open(await this.jetstream(), name)
     await writeValues(bucket, pattern, printing, this.warn)

@@ -25,14 +25,20 @@ If the import stops early, it reports the line to continue from (--from-line).`
     'echo \'{"key":"app.theme","value":"dark"}\' | <%= config.bin %> <%= command.id %> CONFIG --skip-existing',
     '<%= config.bin %> kv export CONFIG | <%= config.bin %> --context other <%= command.id %> CONFIG',
   ]
-  static override args = {bucket: bucketArg, file: Args.string({description: 'File to read; stdin if omitted or -'})}
+  static override args = {
+    bucket: bucketArg,
+    file: Args.string({description: 'File to read; stdin if omitted or -'}),
+  }
   static override flags = {
     'skip-existing': Flags.boolean({summary: 'Skip keys that have a value'}),
     'from-line': count({default: 1, helpValue: 'LINE', summary: 'Start at this line'}),
     'dry-run': Flags.boolean({summary: 'Check every line without storing anything'}),
   }
 
-  /** `next_line` is the first line that was not imported. `--dry-run` prints only the number of entries. */
+  /**
+   * `next_line` is the first line that was not imported. `--dry-run` prints only the number of
+   * entries.
+   */
   async run() {
     const {args, flags} = await this.parse(KvImport)
     const name = args.bucket
@@ -47,16 +53,24 @@ If the import stops early, it reports the line to continue from (--from-line).`
       this.log(`${countedEntries(entries)} can be stored in ${name}`)
       return {bucket: name, entries}
     }
-    const result = await new BucketImport(bucket, {fromLine, skipExisting, signal: interrupt, warn}).importAll(
-      openInput,
-    )
-    const skipped = result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
+
+    const result = await new BucketImport(bucket, {
+      fromLine,
+      skipExisting,
+      signal: interrupt,
+      warn,
+    }).importAll(openInput)
+
+    const skipped =
+      result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
     this.log(`Stored ${countedEntries(result.stored)} in ${name}${skipped}`)
     await this.reportReplaced(bucket, result.stored)
     return result
   }
 
-  /** The input is read only once, so the revisions that it replaces can only be counted afterwards. */
+  /**
+   * The input is read only once, so the revisions that it replaces can only be counted afterwards.
+   */
   private async reportReplaced({api, stream, info: before}: Bucket, stored: number): Promise<void> {
     if (!before || before.state.messages === 0 || before.config.mirror) return
     const {state} = await streamInfo(api, stream)
@@ -65,14 +79,21 @@ If the import stops early, it reports the line to continue from (--from-line).`
   }
 }
 
-/** Opens a file, so that a missing one is reported before connecting. The returned function reads it. */
+/**
+ * Opens a file, so that a missing one is reported before connecting. The returned function reads
+ * it.
+ */
 function fileOpener(file: string) {
   try {
     const fd = openSync(file, 'r')
     if (fstatSync(fd).isDirectory()) throw new CliError(`${quote(file)} is a folder`)
-    return (signal: AbortSignal) => addAbortSignal(signal, createReadStream(file, {fd, highWaterMark: 1 << 18}))
+    return (signal: AbortSignal) =>
+      addAbortSignal(signal, createReadStream(file, {fd, highWaterMark: 1 << 18}))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    throw new CliError(`there is no file ${quote(file)}`, {exitCode: ExitCode.NotFound, cause: error})
+    throw new CliError(`there is no file ${quote(file)}`, {
+      exitCode: ExitCode.NotFound,
+      cause: error,
+    })
   }
 }

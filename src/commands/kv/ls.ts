@@ -14,15 +14,26 @@ export default class KvLs extends NatsCommand<EntryRecord> {
   static override aliases = ['kv:list']
   static override description =
     'Keys are listed in the order in which they were last set, each one once, even if the bucket changes meanwhile.'
-  static override examples = examples('', 'CONFIG', 'CONFIG "app.*" --verbose --display-value', 'CONFIG --json')
-  static override args = {bucket: listedBucketArg, key: Args.string({description: 'Only this key (wildcards allowed)'})}
+  static override examples = examples(
+    '',
+    'CONFIG',
+    'CONFIG "app.*" --verbose --display-value',
+    'CONFIG --json',
+  )
+  static override args = {
+    bucket: listedBucketArg,
+    key: Args.string({description: 'Only this key (wildcards allowed)'}),
+  }
   static override flags = {
     names: Flags.boolean({char: 'n', summary: 'Print only names'}),
     verbose: Flags.boolean({char: 'v', summary: 'Show the time and revision of each key'}),
     'display-value': Flags.boolean({summary: 'Show values too; needs --verbose or --json'}),
   }
 
-  /** Without a bucket it prints the buckets, with `--names` only their names. `--display-value` adds the values. */
+  /**
+   * Without a bucket it prints the buckets, with `--names` only their names. `--display-value` adds
+   * the values.
+   */
   async run() {
     const {args, flags} = await this.parse(KvLs)
     const {bucket, key} = args

@@ -25,7 +25,10 @@ export default class KvPurge extends NatsCommand {
     const {args, flags} = await this.parse(KvPurge)
     const {key} = args
     const all = isPattern(key)
-    if (all && flags.ttl) throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
+    if (all && flags.ttl) {
+      throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
+    }
+
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     return all ? this.purgeAll(bucket, key, flags) : this.purgeOne(bucket, key, flags)
   }
@@ -54,11 +57,18 @@ export default class KvPurge extends NatsCommand {
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       const purged = await countMatching(bucket, key)
-      return this.preview(`purge ${describe(purged)}`, {bucket: bucket.name, key, purged}, purged > 0)
+      return this.preview(
+        `purge ${describe(purged)}`,
+        {bucket: bucket.name, key, purged},
+        purged > 0,
+      )
     }
     const effect = `purge all keys of bucket ${bucket.name} that match ${key}`
     const question = `Purge all keys of bucket ${bucket.name} that match ${key}?`
-    const announcement = await this.confirmChange({effect, question, streams: [bucket.stream]}, flags)
+    const announcement = await this.confirmChange(
+      {effect, question, streams: [bucket.stream]},
+      flags,
+    )
 
     const purged = await purgeMatching(bucket, key, announcement)
 

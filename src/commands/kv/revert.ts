@@ -14,14 +14,18 @@ import {putValue} from '../../lib/kv/write.ts'
 export default class KvRevert extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Restore an earlier value'
-  static override description = `If the key changes in the meantime, nothing is written and the exit code is 8.
+  static override description =
+    `If the key changes in the meantime, nothing is written and the exit code is 8.
 
 ${TTL_NOTE}`
   static override examples = ['<%= config.bin %> <%= command.id %> CONFIG app.theme 1 --force']
   static override args = {
     bucket: bucketArg,
     key: keyArg,
-    revision: sequenceArg({required: true, description: 'Revision to restore, as shown by `kv history`'}),
+    revision: sequenceArg({
+      required: true,
+      description: 'Revision to restore, as shown by `kv history`',
+    }),
   }
   static override flags = {force: Flags.boolean({...force, allowNo: true}), ...decodeFlags}
 
@@ -29,26 +33,38 @@ ${TTL_NOTE}`
     const {args, flags} = await this.parse(KvRevert)
     const {key} = args
     if (args.revision === 0) throw new UsageError('revisions begin with 1')
+
     const decoder = await this.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    if (bucket.info?.config.max_msgs_per_subject === 1)
+    if (bucket.info?.config.max_msgs_per_subject === 1) {
       throw new CliError('cannot revert key in a bucket where history=1', {
         hint: `keep more: nats kv edit ${bucket.name} --history 5`,
       })
+    }
+
     const old = await currentValue(bucket, key, args.revision)
     const {value, headers} = old
     const expected = (await newestEntry(bucket, key))?.revision ?? 0
-    if (!flags.force) this.log(`Revision: ${args.revision}\n\n${shownValue(decodeEntry(old, decoder).value)}\n`)
+
+    if (!flags.force) {
+      this.log(`Revision: ${args.revision}\n\n${shownValue(decodeEntry(old, decoder).value)}\n`)
+    }
+
     await this.confirm(`Really revert to revision ${args.revision}`, flags)
 
-    const revision = await putValue(bucket, key, value, {expected, headers: headers?.filter(describesValue)})
+    const revision = await putValue(bucket, key, value, {
+      expected,
+      headers: headers?.filter(describesValue),
+    })
 
     const rows: HistoryRow[] = []
     if (!this.jsonOutput) {
       const changed = await Bucket.open(bucket.api, bucket.name)
-      const add = (entry: Entry) => rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))
+      const add = (entry: Entry) =>
+        rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))
       await readHistory(changed, key, {entry: add, warn: this.warn})
     }
+
     this.log(() => renderHistory(bucket.name, key, rows))
     return {bucket: bucket.name, key, revision, reverted_to: args.revision}
   }

@@ -4,7 +4,13 @@ import {examples, Flags, sequence, withFallbacks} from '../../lib/flags/flags.ts
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/jetstream/bucket/keys.ts'
 import {ChangeWriter} from '../../lib/jetstream/output.ts'
-import {checkPattern, type Entry, type EntryRecord, entryLine, patternsArg} from '../../lib/kv/entry.ts'
+import {
+  checkPattern,
+  type Entry,
+  type EntryRecord,
+  entryLine,
+  patternsArg,
+} from '../../lib/kv/entry.ts'
 import {decodeEntry, formatEntry} from '../../lib/kv/print.ts'
 import {watchKeys} from '../../lib/kv/render.ts'
 
@@ -21,7 +27,9 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
   static override args = {bucket: bucketArg, key: patternsArg}
   static override flags = withFallbacks(
     {
-      history: Flags.boolean({summary: 'Show all stored revisions first, not only the newest values'}),
+      history: Flags.boolean({
+        summary: 'Show all stored revisions first, not only the newest values',
+      }),
       deletes: Flags.boolean({allowNo: true, summary: 'Show deleted keys'}),
       updates: Flags.boolean({summary: 'Show only new changes'}),
       revision: sequence({helpValue: 'REVISION', summary: 'Start at this revision'}),
@@ -48,9 +56,11 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
       if (!isPut && !deletes) return
       if (format) return writer.output.write(formatEntry(format, entry))
       if (jsonOutput) return writer.output.writeText(entryLine(entry))
+
       const place = `${name} > ${key}${marker ? ` (${marker})` : ''}`
       writer.write(created, operation, place, isPut ? value : undefined)
     }
+
     const from = updates ? 'updates' : (revision ?? (history ? 'history' : 'newest'))
     await watchKeys(bucket, writer.output, show, {keys, from, warn, interrupt})
     decoder?.finish()

@@ -24,7 +24,10 @@ export default class ObjectAdd extends NatsCommand {
     const config = newObjectConfig(args.bucket, flags)
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss({effect: `create bucket ${args.bucket}`, forecasts}, {})
+    const announcement = await this.announceLoss(
+      {effect: `create bucket ${args.bucket}`, forecasts},
+      {},
+    )
 
     const info = await createBucket(api, OBJECT, config, announcement)
 

@@ -1,7 +1,15 @@
 import {UsageError} from '../../lib/base/errors.ts'
 import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, type confirmation, duration, examples, Flags, type Given, withFallbacks} from '../../lib/flags/flags.ts'
+import {
+  Args,
+  type confirmation,
+  duration,
+  examples,
+  Flags,
+  type Given,
+  withFallbacks,
+} from '../../lib/flags/flags.ts'
 import {ifPermitted, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {
@@ -17,7 +25,13 @@ import {
 import type {Announcement, LossFlags, LossPlan} from '../../lib/jetstream/loss/announcement.ts'
 import {checkDeletable, describeContent} from '../../lib/jetstream/remove.ts'
 import {removeMarkers, removeObject} from '../../lib/object/commit.ts'
-import {ABANDONED, findOrphans, readContents, refuseBroken, removeOrphans} from '../../lib/object/contents.ts'
+import {
+  ABANDONED,
+  findOrphans,
+  readContents,
+  refuseBroken,
+  removeOrphans,
+} from '../../lib/object/contents.ts'
 import {findMeta} from '../../lib/object/meta.ts'
 import {orphanedChunks, renderObjectStoreInfo} from '../../lib/object/render.ts'
 import {bytes, counted, goDuration} from '../../lib/output/human.ts'
@@ -45,7 +59,11 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     markers: Flags.boolean({summary: 'Remove only the markers of deleted objects'}),
     orphans: Flags.boolean({summary: 'Remove only the chunks of interrupted uploads'}),
     ...withFallbacks(
-      {'older-than': duration({summary: 'With --orphans: only uploads without a new chunk for this time'})},
+      {
+        'older-than': duration({
+          summary: 'With --orphans: only uploads without a new chunk for this time',
+        }),
+      },
       {'older-than': '24h'},
     ),
   }
@@ -56,15 +74,23 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const {bucket} = args
     const {markers, orphans, 'older-than': olderThan} = flags
     if (olderThan !== undefined && !orphans) throw new UsageError('--older-than needs --orphans')
-    if ((markers || orphans) && args.file !== undefined)
+    if ((markers || orphans) && args.file !== undefined) {
       throw new UsageError(
         `--${markers ? 'markers' : 'orphans'} is about the whole bucket: leave out ${quote(args.file)}`,
       )
+    }
+
     // A sealed store can only be deleted as a whole.
-    if (flags['dry-run'] && (markers || orphans || args.file !== undefined))
-      checkDeletable([(await bucketInfo(await this.jetstream(), OBJECT, bucket)).config], 'deny_purge')
+    if (flags['dry-run'] && (markers || orphans || args.file !== undefined)) {
+      checkDeletable(
+        [(await bucketInfo(await this.jetstream(), OBJECT, bucket)).config],
+        'deny_purge',
+      )
+    }
+
     if (markers) return this.removeMarkers(bucket, flags)
     if (orphans) return this.removeOrphans(bucket, flags, olderThan ?? ABANDONED)
+
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()
       const shown = await bucketForRemoval(api, OBJECT, bucket)
@@ -73,11 +99,18 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       const question = flags.force ? undefined : await this.composeQuestion(api, bucket)
       const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
-      const removed = await removeBucket(api, OBJECT, bucket, flags.force ? undefined : shown, announcement)
+      const removed = await removeBucket(
+        api,
+        OBJECT,
+        bucket,
+        flags.force ? undefined : shown,
+        announcement,
+      )
 
       this.reportDeletion(`Deleted bucket ${bucket}${describeContent(removed)}`)
       return removedBucket(bucket, removed)
     }
+
     return this.removeOne(bucket, args.file!, flags)
   }
 
@@ -103,7 +136,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     this.logDeletion(`Removed ${bucket} > ${name}`)
     // A user who may delete objects is not always permitted to read the state of the bucket.
-    const info = this.jsonOutput ? undefined : await bucketInfo(api, OBJECT, bucket).catch(() => undefined)
+    const info = this.jsonOutput
+      ? undefined
+      : await bucketInfo(api, OBJECT, bucket).catch(() => undefined)
     if (info) this.log(renderObjectStoreInfo(info))
     return {bucket, name, revision, deleted: true}
   }
@@ -112,7 +147,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const api = await this.jetstream()
     const {deleted} = await readContents(api, bucket, this.warn)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
-    if (flags['dry-run']) return this.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
+    if (flags['dry-run']) {
+      return this.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
+    }
     const question = `Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`
     const announcement = await this.confirmIn(bucket, {effect, question}, flags)
 
@@ -127,17 +164,22 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const {contents, orphans} = await findOrphans(api, bucket, this.warn)
     refuseBroken(bucket, contents, undefined)
     const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= Date.now() - age)
+
     const recent = orphans.length - abandoned.length
-    if (recent > 0)
+    if (recent > 0) {
       this.notice(
         `Kept ${counted(recent, 'upload')} that may be in progress: the newest chunk is less than ${goDuration(age)} old (--older-than)`,
       )
+    }
+
     if (abandoned.length === 0) {
       this.notice(`There are no chunks of interrupted uploads to remove from bucket ${bucket}`)
       return {bucket, orphans: []}
     }
+
     const chunks = `orphaned chunks of bucket ${bucket}: ${orphanedChunks(abandoned)}`
     if (flags['dry-run']) return this.preview(`remove ${chunks}`, {bucket, orphans: abandoned})
+
     const announcement = await this.confirmIn(
       bucket,
       {effect: `remove ${chunks}`, question: `Remove ${chunks}?`},

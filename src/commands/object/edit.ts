@@ -10,7 +10,9 @@ export default class ObjectEdit extends BucketEditCommand {
   static override summary = "Edit an object store's configuration"
   static override description =
     'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
-  static override examples = ['<%= config.bin %> <%= command.id %> FILES --ttl 90d --description "Reports"']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> FILES --ttl 90d --description "Reports"',
+  ]
   static override args = {bucket: bucketArg}
   static override flags = {...bucketFlags, ...confirmation}
 

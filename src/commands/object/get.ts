@@ -16,11 +16,21 @@ export default class ObjectGet extends NatsCommand {
     `An existing file is replaced only when the object is complete and verified. The file gets the modification time of the uploaded file, if it is known.
 
 With --continue an interrupted download is kept in FILE.ID.part and resumed the next time, unless the object was replaced.`
-  static override examples = examples('FILES report.pdf --output copy.pdf -f', 'FILES report.pdf -O - | head -1')
-  static override args = {bucket: bucketArg, file: Args.string({required: true, description: 'Name of the object'})}
+  static override examples = examples(
+    'FILES report.pdf --output copy.pdf -f',
+    'FILES report.pdf -O - | head -1',
+  )
+  static override args = {
+    bucket: bucketArg,
+    file: Args.string({required: true, description: 'Name of the object'}),
+  }
   static override flags = {
-    output: text('FILE', 'Output file; - for stdout (default: the last part of the object name)', {char: 'O'}),
-    continue: Flags.boolean({summary: 'Resume an interrupted download, and keep this one if it is interrupted'}),
+    output: text('FILE', 'Output file; - for stdout (default: the last part of the object name)', {
+      char: 'O',
+    }),
+    continue: Flags.boolean({
+      summary: 'Resume an interrupted download, and keep this one if it is interrupted',
+    }),
     'ignore-digest': ignoreDigest,
     progress,
     force: {...force, summary: 'Replace an existing file without asking'},
@@ -32,8 +42,13 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
     const {output, continue: resume} = flags
     const bucket = args.bucket
     const isStdout = output === '-'
-    if (isStdout && resume) throw new UsageError('--continue needs a file to go on with, and --output - is none')
-    if (isStdout && flags.json) throw new UsageError('--json and --output - would both write to stdout')
+    if (isStdout && resume) {
+      throw new UsageError('--continue needs a file to go on with, and --output - is none')
+    }
+    if (isStdout && flags.json) {
+      throw new UsageError('--json and --output - would both write to stdout')
+    }
+
     const target = isStdout ? undefined : findTarget(args.file, output)
     const api = await this.jetstream()
     const found = await findObject(api, bucket, args.file)
@@ -41,12 +56,17 @@ With --continue an interrupted download is kept in FILE.ID.part and resumed the 
     const {warn, interrupt: signal} = this
     if (!target) return writeOutput((sink) => readObject(api, found, sink, options, {signal, warn}))
 
-    if (target.stats?.isFile()) await this.confirm(`Replace existing target file ${target.path}?`, flags)
+    if (target.stats?.isFile()) {
+      await this.confirm(`Replace existing target file ${target.path}?`, flags)
+    }
+
     removeAbandoned(target.path)
     const started = performance.now()
     const bar = flags.progress ? new Progress(found.meta.size, 'bytes') : undefined
     const hooks = {signal, warn, progress: (size: number) => bar?.update(size)}
-    const {meta, revision} = await getFile(api, found, target, options, hooks).finally(() => bar?.finish())
+    const {meta, revision} = await getFile(api, found, target, options, hooks).finally(() =>
+      bar?.finish(),
+    )
 
     const elapsed = performance.now() - started
     this.log(`Wrote: ${bytes(meta.size)} to ${target.path} in ${duration(elapsed)}`)

@@ -13,19 +13,26 @@ export default class ObjectInfo extends NatsCommand {
   static override summary = 'Show an object or an object store'
   static override aliases = ['object:show', 'object:i']
   static override examples = examples('FILES', 'FILES report.pdf')
-  static override args = {bucket: chosenBucketArg, file: Args.string({description: 'Name of the object'})}
+  static override args = {
+    bucket: chosenBucketArg,
+    file: Args.string({description: 'Name of the object'}),
+  }
 
   /** `orphans` are chunks that belong to no object. They are present if the user may read them. */
   async run() {
     const {args} = await this.parse(ObjectInfo)
     const api = await this.jetstream()
     const bucket = await pickBucket(api, OBJECT, args.bucket)
+
     if (args.file !== undefined) {
       const stored = await findMeta(api, bucket, args.file)
-      if (stored.meta.deleted) throw new NotFoundError(`object not found: ${bucket} > ${args.file} is deleted`)
+      if (stored.meta.deleted) {
+        throw new NotFoundError(`object not found: ${bucket} > ${args.file} is deleted`)
+      }
       this.log(renderObject(stored))
       return {...stored.meta, revision: stored.revision, time: stored.time}
     }
+
     const info = await bucketInfo(api, OBJECT, bucket)
     const {contents, orphans} = await findOrphans(api, bucket, this.warn).catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
@@ -33,15 +40,23 @@ export default class ObjectInfo extends NatsCommand {
       this.warn(`The objects are not counted: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })
-    const counts = contents && {objects: contents.live.length, deleted: contents.deleted.length, orphans}
+
+    const counts = contents && {
+      objects: contents.live.length,
+      deleted: contents.deleted.length,
+      orphans,
+    }
+
     const result = {bucket, ...counts, ...info}
 
     this.log(renderObjectStoreInfo(info, counts))
     for (const warning of streamWarnings(info)) this.notice(`WARNING: ${warning}`)
-    if (orphans?.length)
+    if (orphans?.length) {
       this.notice(
         `Chunks without an object are of uploads in progress, or were left by interrupted ones: \`nats object del ${bucket} --orphans\` removes the latter`,
       )
+    }
+
     if (contents) refuseBroken(bucket, contents, result)
     return result
   }

@@ -1,6 +1,15 @@
 import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, bytes, filterFlag, force, header, metadataMap, repeatable, text} from '../../lib/flags/flags.ts'
+import {
+  Args,
+  bytes,
+  filterFlag,
+  force,
+  header,
+  metadataMap,
+  repeatable,
+  text,
+} from '../../lib/flags/flags.ts'
 import {bucketArg, progress} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '../../lib/jetstream/bucket/kind.ts'
 import type {LossPlan} from '../../lib/jetstream/loss/announcement.ts'
@@ -17,14 +26,18 @@ import {isInputTerminal} from '../../lib/output/terminal.ts'
 export default class ObjectPut extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Upload a file'
-  static override description = `The object is named after the path as typed. Without FILE, or with -, stdin is stored.
+  static override description =
+    `The object is named after the path as typed. Without FILE, or with -, stdin is stored.
 
 An existing object is replaced atomically. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload leaves nothing in the bucket.`
   static override examples = [
     '<%= config.bin %> <%= command.id %> FILES report.pdf -f',
     'tar -c site | <%= config.bin %> <%= command.id %> FILES --name site.tar --description "The site" -H "Owner: web"',
   ]
-  static override args = {bucket: bucketArg, file: Args.string({description: 'File to read; stdin if omitted or -'})}
+  static override args = {
+    bucket: bucketArg,
+    file: Args.string({description: 'File to read; stdin if omitted or -'}),
+  }
   static override flags = {
     name: text('NAME', 'Name of the object; required for stdin'),
     description: filterFlag('TEXT', 'Description of the object'),
@@ -42,10 +55,15 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const bucket = args.bucket
     const isStdin = readsStdin(args.file, false)
     if (isStdin && flags.name === undefined) throw new UsageError('--name is needed to store stdin')
-    const name = checkObjectName(flags.name ?? nameOfFile(args.file!))
-    const [headers, metadata] = [valuesByName(parseHeaders(flags.header)), metadataMap(flags.metadata ?? [])]
 
-    const source: UploadSource = isStdin ? pipeSource('stdin', openStdin()) : await openSource(args.file!)
+    const name = checkObjectName(flags.name ?? nameOfFile(args.file!))
+    const headers = valuesByName(parseHeaders(flags.header))
+    const metadata = metadataMap(flags.metadata ?? [])
+
+    const source: UploadSource = isStdin
+      ? pipeSource('stdin', openStdin())
+      : await openSource(args.file!)
+
     try {
       const api = await this.jetstream()
       const chunkSize = checkChunkSize(api, flags['chunk-size'])
@@ -60,7 +78,8 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       }
       const announcement = await this.announceLoss(plan, flags)
 
-      const bar = flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
+      const bar =
+        flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
       const object = {bucket, name, description, headers, metadata, chunkSize, before}
       const {warn, interrupt: signal} = this
       const hooks = {announcement, signal, warn, progress: (stored: number) => bar?.update(stored)}

@@ -8,7 +8,8 @@ import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 export default class ObjectSeal extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Make an object store read-only'
-  static override description = 'Sealing cannot be undone. The server removes the TTL of the bucket.'
+  static override description =
+    'Sealing cannot be undone. The server removes the TTL of the bucket.'
   static override examples = ['<%= config.bin %> <%= command.id %> FILES --force']
   static override args = {bucket: bucketArg}
   static override flags = {force}
@@ -20,7 +21,10 @@ export default class ObjectSeal extends NatsCommand {
     const before = await bucketInfo(api, OBJECT, bucket)
     const question = `Really seal Bucket ${bucket}, sealed buckets can not be unsealed or modified`
     const streams = [before.config.name]
-    const announcement = await this.confirmChange({effect: `seal Bucket ${bucket}`, question, streams}, flags)
+    const announcement = await this.confirmChange(
+      {effect: `seal Bucket ${bucket}`, question, streams},
+      flags,
+    )
 
     const info = await updateBucket(api, before, {...before.config, sealed: true}, announcement)
 

@@ -30,11 +30,16 @@ export default class ObjectSync extends NatsCommand<
 
 Symbolic links are skipped. Objects whose names lead out of the folder are not downloaded. If some files fail, the others are still transferred and the exit code is 9.`
   static override examples = examples('site FILES', 'site FILES --delete', 'copy FILES --down')
-  static override args = {dir: Args.string({required: true, description: 'Folder with the files'}), bucket: bucketArg}
+  static override args = {
+    dir: Args.string({required: true, description: 'Folder with the files'}),
+    bucket: bucketArg,
+  }
   static override flags = {
     down: Flags.boolean({summary: 'Download the objects to the folder'}),
     delete: Flags.boolean({summary: 'Delete files or objects that are missing on the other side'}),
-    'dry-run': Flags.boolean({summary: 'Show what would change; the exit code is 10 if anything would'}),
+    'dry-run': Flags.boolean({
+      summary: 'Show what would change; the exit code is 10 if anything would',
+    }),
     force: {...force, summary: "With --delete: don't ask"},
   }
 
@@ -46,11 +51,15 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const bucket = args.bucket
     const folder = resolve(args.dir)
     if (!down && !isFolder(folder)) throw new UsageError(`there is no folder ${args.dir}`)
+
     const api = await this.jetstream()
     const {warn, interrupt: signal} = this
     const contents = await readContents(api, bucket, warn)
     refuseBroken(bucket, contents, undefined)
-    const objects = new Map([...contents.deleted, ...contents.live].map((stored) => [stored.meta.name, stored]))
+
+    const objects = new Map(
+      [...contents.deleted, ...contents.live].map((stored) => [stored.meta.name, stored]),
+    )
     const files = isFolder(folder) ? await listFiles(folder, warn) : new Map()
     const plan = down
       ? await planDownload(api, folder, files, objects, {deleting})
@@ -65,6 +74,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       const problem = error === undefined ? undefined : describeError(error).message
       const {action: what, name, size} = action
       this.emit({action: what, name, size, dry_run: isDry || undefined, error: problem})
+
       if (problem === undefined) {
         done.push(action)
         this.log(`${isDry ? 'would ' : ''}${what} ${name} (${bytes(size)})`)
@@ -73,25 +83,39 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
         this.warn(`Failed: ${what} ${name}: ${problem}`)
       }
     }
+
     if (isDry) {
       for (const action of plan.actions) report(action, action.problem)
     } else {
       const question = this.listDeletions(plan, noun, place, flags)
-      const change = {effect: `synchronize ${place}`, streams: [toStreamName(OBJECT, bucket)], ...question}
+      const change = {
+        effect: `synchronize ${place}`,
+        streams: [toStreamName(OBJECT, bucket)],
+        ...question,
+      }
+
       const announcement = await this.announceLoss(change, flags)
-      await carryOut(api, {folder, bucket}, plan.actions, {announcement, signal, warn, done: report})
+      await carryOut(api, {folder, bucket}, plan.actions, {
+        announcement,
+        signal,
+        warn,
+        done: report,
+      })
+
       const deleted = done.filter(({action}) => action === 'delete').length
       if (deleted > 0) this.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
     }
 
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
-    if (failed > 0) throw new CliError(`${failed} of ${plan.actions.length} failed`, {exitCode: ExitCode.Partial})
+    if (failed > 0) {
+      throw new CliError(`${failed} of ${plan.actions.length} failed`, {exitCode: ExitCode.Partial})
+    }
     if (isDry && plan.actions.length > 0) throw new Exit(ExitCode.Different)
   }
 
   /**
-   * Shows what will be deleted, and returns the question about it. Without a terminal, it only refuses to delete
-   * everything, because scripts for earlier versions do not pass --force.
+   * Shows what will be deleted, and returns the question about it. Without a terminal, it only
+   * refuses to delete everything, because scripts for earlier versions do not pass --force.
    */
   private listDeletions(
     {actions, unchanged}: SyncPlan,
@@ -106,8 +130,18 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
       this.announce(shortList(lines).join('\n'), flags)
     }
+
     const isEverything = unchanged + actions.length === deletions.length
-    if (isEverything) return {question: `Delete everything in ${place}, as the other side is empty?`, asks: 'always'}
-    return {question: `Delete ${counted(deletions.length, noun)} in ${place}?`, asks: 'on a terminal'}
+    if (isEverything) {
+      return {
+        question: `Delete everything in ${place}, as the other side is empty?`,
+        asks: 'always',
+      }
+    }
+
+    return {
+      question: `Delete ${counted(deletions.length, noun)} in ${place}?`,
+      asks: 'on a terminal',
+    }
   }
 }

@@ -7,7 +7,9 @@ import {isRead, watchObjects} from '../../lib/object/contents.ts'
 import type {ObjectMeta, StoredObject} from '../../lib/object/meta.ts'
 import {describeContent} from '../../lib/object/render.ts'
 
-export default class ObjectWatch extends NatsCommand<ObjectMeta & {revision: Integer; time: string}> {
+export default class ObjectWatch extends NatsCommand<
+  ObjectMeta & {revision: Integer; time: string}
+> {
   readonly impact = 'reads'
   static override summary = 'Watch an object store for changes'
   static override description =
@@ -27,11 +29,14 @@ export default class ObjectWatch extends NatsCommand<ObjectMeta & {revision: Int
         warn(`The metadata on ${stored.subject} cannot be read`)
         return
       }
+
       const {meta, revision, time} = stored
       if (jsonOutput) return writer.output.writeText(`${toJson({...meta, revision, time})}\n`)
+
       const content = meta.deleted ? undefined : Buffer.from(describeContent(meta))
       writer.write(Date.parse(time), content ? 'PUT' : 'DEL', `${bucket} > ${meta.name}`, content)
     }
+
     await watchObjects(api, bucket, writer.output, show, {warn, interrupt})
   }
 }

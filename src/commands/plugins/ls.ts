@@ -12,11 +12,19 @@ export default class PluginsLs extends NatsCommand {
     await this.parse(PluginsLs)
     const plugins = allPlugins(NatsCommand.program?.commands)
     const rows = plugins.map(({name, summary, command}) => [name, summary, command])
-    for (const {name} of plugins.filter(({hidden}) => hidden))
-      this.notice(`WARNING: a newer command has the name ${name}; run the plugin with: nats plugins run ${name}`)
+
+    for (const {name} of plugins.filter(({hidden}) => hidden)) {
+      this.notice(
+        `WARNING: a newer command has the name ${name}; run the plugin with: nats plugins run ${name}`,
+      )
+    }
+
     this.log(
       plugins.length > 0
-        ? renderTable('Plugins', ['Name', 'Summary', 'Command'], rows, {shorten: [1, 2, 0], drop: [1]})
+        ? renderTable('Plugins', ['Name', 'Summary', 'Command'], rows, {
+            shorten: [1, 2, 0],
+            drop: [1],
+          })
         : 'No plugins',
     )
     return plugins

@@ -9,7 +9,8 @@ import {locate, nameFault, registrationFile} from '../../lib/plugins/find.ts'
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Register a program as a plugin'
-  static override description = `A program called nats-NAME in PATH is available as \`nats NAME\` without registration.
+  static override description =
+    `A program called nats-NAME in PATH is available as \`nats NAME\` without registration.
 
 Arguments are passed through unchanged, and nats returns the program's exit code. The connection settings are in its environment: NATS_URL, NATS_USER, NATS_PASSWORD, NATS_TOKEN, NATS_CREDS and the other variables of \`nats help flags\`.`
   static override examples = examples(
@@ -18,7 +19,10 @@ Arguments are passed through unchanged, and nats returns the program's exit code
   )
   static override args = {
     name: Args.string({required: true, description: 'Name of the command'}),
-    command: Args.string({required: true, description: 'Program to run: a file, or the name of one in PATH'}),
+    command: Args.string({
+      required: true,
+      description: 'Program to run: a file, or the name of one in PATH',
+    }),
   }
   static override flags = {
     summary: filterFlag('TEXT', 'Summary for nats --help'),
@@ -31,12 +35,21 @@ Arguments are passed through unchanged, and nats returns the program's exit code
     const fault = nameFault(name, NatsCommand.program?.commands)
     if (fault) throw new UsageError(fault)
     const command = locate(args.command)
-    if (command === undefined) throw new NotFoundError(`${quote(args.command)} is not an executable program`)
+    if (command === undefined) {
+      throw new NotFoundError(`${quote(args.command)} is not an executable program`)
+    }
     const exists = existsSync(registrationFile(name))
-    if (exists && !flags.force)
-      throw new CliError(`the plugin ${name} exists`, {exitCode: ExitCode.Conflict, hint: '--force replaces it'})
+    if (exists && !flags.force) {
+      throw new CliError(`the plugin ${name} exists`, {
+        exitCode: ExitCode.Conflict,
+        hint: '--force replaces it',
+      })
+    }
 
-    writeOwnFile(registrationFile(name), `${JSON.stringify({command, summary: flags.summary}, null, 2)}\n`)
+    writeOwnFile(
+      registrationFile(name),
+      `${JSON.stringify({command, summary: flags.summary}, null, 2)}\n`,
+    )
 
     this.log(`Plugin ${name} using command ${command} was ${exists ? 'updated' : 'added'}`)
     return {name, command, summary: flags.summary ?? ''}

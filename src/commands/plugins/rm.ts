@@ -20,7 +20,9 @@ export default class PluginsRm extends NatsCommand {
       const hint = plugin ? `it comes from PATH: ${plugin.command}` : '`nats plugins ls` lists them'
       throw new NotFoundError(`no plugin ${quote(args.name)} is registered`, hint)
     }
-    if (flags['dry-run']) return this.preview(`unregister the plugin ${plugin.name}`, {name: plugin.name})
+    if (flags['dry-run']) {
+      return this.preview(`unregister the plugin ${plugin.name}`, {name: plugin.name})
+    }
     await this.confirm(`Unregister the plugin ${plugin.name}?`, flags)
 
     rmSync(registrationFile(plugin.name))

@@ -19,7 +19,9 @@ export default class PluginsRun extends RunsPlugin {
   async run() {
     const {args} = await this.parse(PluginsRun)
     const plugin = allPlugins(NatsCommand.program?.commands).find(({name}) => name === args.name)
-    if (!plugin) throw new NotFoundError(`no plugin ${quote(args.name)}`, '`nats plugins ls` lists them')
+    if (!plugin) {
+      throw new NotFoundError(`no plugin ${quote(args.name)}`, '`nats plugins ls` lists them')
+    }
     await this.runPlugin([plugin.command, ...(args.arguments ?? [])])
   }
 }

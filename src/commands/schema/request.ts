@@ -17,10 +17,17 @@ export default class SchemaRequest extends NatsCommand {
   static override description =
     'The type is taken from the response or --schema. Each error is reported with its path, and the exit code is 1 if there are any.'
   static override aliases = ['schema:req']
-  static override examples = examples(`'$JS.API.STREAM.NAMES'`, `'$JS.API.STREAM.INFO.ORDERS' --show`)
+  static override examples = examples(
+    `'$JS.API.STREAM.NAMES'`,
+    `'$JS.API.STREAM.INFO.ORDERS' --show`,
+  )
   static override args = {
     subject: Args.string({required: true, description: 'Subject to send the request to'}),
-    body: Args.string({...mayBeEmpty, default: '{}', description: 'Body of the request; - reads stdin'}),
+    body: Args.string({
+      ...mayBeEmpty,
+      default: '{}',
+      description: 'Body of the request; - reads stdin',
+    }),
   }
   static override flags = {
     schema: filterFlag('TYPE', 'Response type, or its last part'),
@@ -32,15 +39,25 @@ export default class SchemaRequest extends NatsCommand {
     const subject = checkSubject(args.subject)
     const {timeout} = await this.settings()
     const nc = await this.connect()
-    const body = args.body === '-' ? await readBody(openStdin(this.interrupt), nc.info!.max_payload) : args.body
+    const body =
+      args.body === '-'
+        ? await readBody(openStdin(this.interrupt), nc.info!.max_payload)
+        : args.body
 
     let response: unknown
     const options = {replies: 1, untilEmpty: false, timeout: timeout.value}
-    for await (const {message} of new Requester(nc).request({subject, data: Buffer.from(body)}, options))
+    for await (const {message} of new Requester(nc).request(
+      {subject, data: Buffer.from(body)},
+      options,
+    )) {
       response = parseDocument('the response', decodeText(message.data, 'the response'))
+    }
+
     const type = flags.schema ?? (isObject(response) ? response.type : undefined)
-    if (typeof type !== 'string')
+    if (typeof type !== 'string') {
       throw new CliError('the response does not name its type', {hint: 'name it with --schema'})
+    }
+
     const faults = listFaults(response, type)
     const result = {schema: findType(type) ?? type, faults, response}
 
@@ -49,6 +66,7 @@ export default class SchemaRequest extends NatsCommand {
       this.log(renderFaults('the response', faults))
       throw notValid('the response', faults, result)
     }
+
     this.log(`Response is a valid ${result.schema} message`)
     return result
   }

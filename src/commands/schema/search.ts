@@ -6,8 +6,13 @@ export default class SchemaSearch extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List the available JSON Schemas'
   static override aliases = ['schema:find', 'schema:list', 'schema:ls']
-  static override examples = ['<%= config.bin %> <%= command.id %> advisory', '<%= config.bin %> <%= command.id %>']
-  static override args = {pattern: Args.string({default: '.', description: 'Regular expression to match types'})}
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> advisory',
+    '<%= config.bin %> <%= command.id %>',
+  ]
+  static override args = {
+    pattern: Args.string({default: '.', description: 'Regular expression to match types'}),
+  }
 
   async run() {
     const {args} = await this.parse(SchemaSearch)

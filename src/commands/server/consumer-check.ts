@@ -1,5 +1,11 @@
 import {examples, filterFlag} from '../../lib/flags/flags.ts'
-import {checkFlags, formatNode, formatPeers, ReplicaCheck, type ReplicaFigure} from '../../lib/server/replica-check.ts'
+import {
+  checkFlags,
+  formatNode,
+  formatPeers,
+  ReplicaCheck,
+  type ReplicaFigure,
+} from '../../lib/server/replica-check.ts'
 import {consumerReplicas, type Replica} from '../../lib/server/replicas.ts'
 
 /** Counters are not compared, because they are only exact on the leader. */
@@ -10,7 +16,10 @@ const COMPARED = {
   ack_floor_consumer_seq: 'ACK Floor (C)',
 }
 
-/** `3 [1, 5] 60 % | 3`: the last delivered stream sequence, its position in the stream, and the consumer sequence. */
+/**
+ * `3 [1, 5] 60 % | 3`: the last delivered stream sequence, its position in the stream, and the
+ * consumer sequence.
+ */
 function delivered({state}: Replica, figure: ReplicaFigure): string {
   if (!state) return ''
   const {first_seq, last_seq, delivered_stream_seq: last} = state
@@ -47,6 +56,7 @@ export default class ServerConsumerCheck extends ReplicaCheck {
       [undefined, stream].includes(flags.stream) && [undefined, consumer].includes(flags.consumer)
     const table = {shorten: [12, 0, 1], drop: [12, 4, 2, 11, 8, 10, 3, 7]}
     const kind = {title: 'Consumers', read: consumerReplicas, compared: COMPARED, table}
+
     return this.check(
       {
         ...kind,

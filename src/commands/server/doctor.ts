@@ -1,6 +1,12 @@
 import {Exit, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {CHECKS, type CheckName, diagnose, readWholeSystem, renderDiagnosis} from '../../lib/diagnosis/doctor.ts'
+import {
+  CHECKS,
+  type CheckName,
+  diagnose,
+  readWholeSystem,
+  renderDiagnosis,
+} from '../../lib/diagnosis/doctor.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {archive} from '../../lib/system/flags.ts'
 
@@ -8,7 +14,12 @@ const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
 const EXIT_CODES = {warning: 1, critical: 2}
 
-const checkNames = Flags.custom<CheckName>({helpValue: 'NAME', options: NAMES, multiple: true, multipleNonGreedy: true})
+const checkNames = Flags.custom<CheckName>({
+  helpValue: 'NAME',
+  options: NAMES,
+  multiple: true,
+  multipleNonGreedy: true,
+})
 
 export default class ServerDoctor extends NatsCommand {
   readonly impact = 'reads'
@@ -25,13 +36,18 @@ export default class ServerDoctor extends NatsCommand {
   static override contradictions = [{check: ['skip' as const]}]
   static override exitCodes = {0: 'no problems', 1: 'warnings', 2: 'critical problems'}
   static override flags = {
-    check: checkNames({summary: 'Run only this check, and always check that all servers answer (repeatable)'}),
+    check: checkNames({
+      summary: 'Run only this check, and always check that all servers answer (repeatable)',
+    }),
     skip: checkNames({summary: 'Skip this check (repeatable)'}),
     'usage-warn': valueFlag(
       'PERCENT',
       'a percentage; give a number from 0 to 100',
       readPercentage,
-    )({default: 90, summary: 'Warn when this much of a limit is used: storage, connections, accounts or CPU'}),
+    )({
+      default: 90,
+      summary: 'Warn when this much of a limit is used: storage, connections, accounts or CPU',
+    }),
     ...withFallbacks(
       {'expire-warn': duration({summary: 'Warn about certificates that expire within this time'})},
       {'expire-warn': '14d'},
@@ -42,12 +58,22 @@ export default class ServerDoctor extends NatsCommand {
   /** The worst findings come first. */
   async run() {
     const {flags} = await this.parse(ServerDoctor)
-    const {check = NAMES, skip = [], 'usage-warn': usage, 'expire-warn': expiry = TWO_WEEKS_MS} = flags
+    const {
+      check = NAMES,
+      skip = [],
+      'usage-warn': usage,
+      'expire-warn': expiry = TWO_WEEKS_MS,
+    } = flags
     // The servers in an archive were not all asked at the same time.
     const left = flags.archive ? [...skip, 'clocks'] : skip
-    if (flags.archive && flags.check?.includes('clocks'))
-      throw new UsageError('--check clocks: an archive does not show how the clocks of servers differ')
-    const checks = NAMES.filter((name) => (name === 'servers' || check.includes(name)) && !left.includes(name))
+    if (flags.archive && flags.check?.includes('clocks')) {
+      throw new UsageError(
+        '--check clocks: an archive does not show how the clocks of servers differ',
+      )
+    }
+    const checks = NAMES.filter(
+      (name) => (name === 'servers' || check.includes(name)) && !left.includes(name),
+    )
 
     const system = await readWholeSystem(await this.servers(flags.archive))
     // A check that is asked for by name counts, even if it is only advice otherwise.

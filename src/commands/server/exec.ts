@@ -13,7 +13,11 @@ export default class ServerExec extends LaunchCommand {
     'code is that of the command, or 127 if the command does not exist. The selected context and the variables for logins, TLS ' +
     'and proxies do not apply inside, and `nats server` commands use the system account (NATS_SYSTEM_URL). With --config, ' +
     'the accounts are those of the file, and the variables for a login stay.'
-  static override examples = examples('-- npm test', '--cluster 3 -- ./integration.sh', '--apply nats.yaml -- npm test')
+  static override examples = examples(
+    '-- npm test',
+    '--cluster 3 -- ./integration.sh',
+    '--apply nats.yaml -- npm test',
+  )
   static override args = {
     command: Args.string({
       ...mayBeEmpty,
@@ -25,12 +29,15 @@ export default class ServerExec extends LaunchCommand {
   static override flags = {
     port: port({summary: 'Port for clients (default: a free one)'}),
     ...serverFlags,
-    'no-system-account': Flags.boolean({summary: 'Add no system account user, so that the server accepts any login'}),
+    'no-system-account': Flags.boolean({
+      summary: 'Add no system account user, so that the server accepts any login',
+    }),
   }
 
   async run() {
     const {args, flags} = await this.parse(ServerExec)
     if (!args.command[0]) throw new UsageError('the argument COMMAND is empty')
+
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     const onLog = showLog(this.warn, () => flags.trace)
@@ -39,13 +46,16 @@ export default class ServerExec extends LaunchCommand {
     const servers = await launch(binary, {...flags, port: flags.port ?? 0}, {onLog, systemPassword})
     let done = false
     servers.ended.then((how) => done || this.warn(how))
+
     try {
       if (files) {
         const target = this.targetOf(servers)
         await files.apply(target, () => {})
         files.follow(target, this.notice)
       }
-      const run = (env: NodeJS.ProcessEnv) => runCommand(args.command, env, (pass) => this.passSignals(pass))
+
+      const run = (env: NodeJS.ProcessEnv) =>
+        runCommand(args.command, env, (pass) => this.passSignals(pass))
       throw new Exit(await withExecEnvironment(servers, systemPassword, run))
     } finally {
       done = true

@@ -5,10 +5,23 @@ import {UsageError} from '../../lib/base/errors.ts'
 import {quote} from '../../lib/base/secrets.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {shellWord} from '../../lib/connection/context/context.ts'
-import {Args, examples, Flags, force, text, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  force,
+  text,
+  valueFlag,
+  withFallbacks,
+} from '../../lib/flags/flags.ts'
 import {writeOwnFile} from '../../lib/os/files.ts'
 import {askChoice, askText} from '../../lib/output/ask.ts'
-import {basics, type TemplateName, type TemplateServer, templates} from '../../lib/server/templates.ts'
+import {
+  basics,
+  type TemplateName,
+  type TemplateServer,
+  templates,
+} from '../../lib/server/templates.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
@@ -33,11 +46,16 @@ export default class ServerGenerate extends NatsCommand {
   static override args = {target: Args.string({description: 'Output folder, created if missing'})}
   static override flags = withFallbacks(
     {
-      template: Flags.option({options: NAMES})({helpValue: 'NAME', summary: 'Template (see --list)'}),
+      template: Flags.option({options: NAMES})({
+        helpValue: 'NAME',
+        summary: 'Template (see --list)',
+      }),
       list: Flags.boolean({summary: 'List the templates'}),
       name: text('NAME', 'Name of the server or cluster, and of the files'),
       hosts: text('HOSTS', 'Host of all servers, or one for each, separated by commas'),
-      port: port({summary: 'Port for clients; further servers on the same host use the next ports'}),
+      port: port({
+        summary: 'Port for clients; further servers on the same host use the next ports',
+      }),
       cert: text('FILE', 'Server certificate, for the template tls'),
       key: text('FILE', 'Key of the certificate'),
       ca: text('FILE', 'CA certificate, for the contexts'),
@@ -63,24 +81,38 @@ export default class ServerGenerate extends NatsCommand {
     const {name = 'local'} = flags
     const servers = serversFor(templates[template].servers, name, flags)
     const choices = {name, folder, ...(await certificates(template, flags))}
-    if (flags.operator !== undefined && template !== 'operator')
+    if (flags.operator !== undefined && template !== 'operator') {
       throw new UsageError('--operator is for the template operator')
+    }
+
     const files =
       flags.operator === undefined
         ? await templates[template].create(servers, choices)
         : await this.configurationFor(flags.operator, servers[0]!)
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
-    if (existing.length > 0) await this.confirm(`Overwrite ${existing.join(', ')} in ${folder}?`, flags)
+    if (existing.length > 0) {
+      await this.confirm(`Overwrite ${existing.join(', ')} in ${folder}?`, flags)
+    }
+
     for (const [file, text] of Object.entries(files)) writeOwnFile(join(folder, file), text)
 
     this.log(`Wrote to ${folder}: ${Object.keys(files).join(', ')}`)
-    this.notice(`start each server: cd ${shellWord(folder)} && nats-server -c ${servers[0]!.name}.conf`)
-    if ('app.json' in files) this.notice(`then try: nats rtt --context ${shellWord(join(folder, 'app.json'))}`)
+    this.notice(
+      `start each server: cd ${shellWord(folder)} && nats-server -c ${servers[0]!.name}.conf`,
+    )
+
+    if ('app.json' in files) {
+      this.notice(`then try: nats rtt --context ${shellWord(join(folder, 'app.json'))}`)
+    }
+
     return {template, folder, files: Object.keys(files)}
   }
 
-  private async configurationFor(name: string, server: TemplateServer): Promise<Record<string, string>> {
+  private async configurationFor(
+    name: string,
+    server: TemplateServer,
+  ): Promise<Record<string, string>> {
     const {chooseOperator} = await import('../../lib/auth/select.ts')
     const {listAccounts} = await import('../../lib/auth/store.ts')
     const {serverConfig, untrustedAccounts} = await import('../../lib/auth/server-config.ts')
@@ -93,14 +125,26 @@ export default class ServerGenerate extends NatsCommand {
 
 type Places = {hosts?: string; port?: number}
 
-function serversFor(suffixes: string[], name: string, {hosts = '127.0.0.1', port = 4222}: Places): TemplateServer[] {
-  if (!/^[\w-]+$/.test(name))
+function serversFor(
+  suffixes: string[],
+  name: string,
+  {hosts = '127.0.0.1', port = 4222}: Places,
+): TemplateServer[] {
+  if (!/^[\w-]+$/.test(name)) {
     throw new UsageError(`--name: ${quote(name)} is invalid: use only letters, digits, - and _`)
+  }
+
   const given = hosts.split(',').map((host) => host.trim())
   const invalid = given.find((host) => !/^[\w.-]+$/.test(host))
-  if (invalid !== undefined) throw new UsageError(`--hosts: ${quote(invalid)} is not a host name or IPv4 address`)
-  if (given.length !== 1 && given.length !== suffixes.length)
-    throw new UsageError(`--hosts: ${given.length} hosts for ${suffixes.length} servers; give one, or one for each`)
+  if (invalid !== undefined) {
+    throw new UsageError(`--hosts: ${quote(invalid)} is not a host name or IPv4 address`)
+  }
+  if (given.length !== 1 && given.length !== suffixes.length) {
+    throw new UsageError(
+      `--hosts: ${given.length} hosts for ${suffixes.length} servers; give one, or one for each`,
+    )
+  }
+
   return suffixes.map((suffix, i) => {
     const place = given.length === 1 ? {host: given[0]!, port: port + i} : {host: given[i]!, port}
     return {name: name + suffix, ...place}
@@ -109,21 +153,27 @@ function serversFor(suffixes: string[], name: string, {hosts = '127.0.0.1', port
 
 type Certificates = {cert?: string; key?: string; ca?: string}
 
-async function certificates(template: TemplateName, {cert, key, ca}: Certificates): Promise<Certificates> {
+async function certificates(
+  template: TemplateName,
+  {cert, key, ca}: Certificates,
+): Promise<Certificates> {
   if (template !== 'tls') {
     if (cert ?? key ?? ca) throw new UsageError('--cert, --key and --ca are for the template tls')
     return {}
   }
+
   const files = {
     cert: cert ?? (await askText('Certificate of the server', '--cert')),
     key: key ?? (await askText('Key of that certificate', '--key')),
     ca,
   }
+
   for (const [flag, file] of Object.entries(files)) {
     if (file === undefined) continue
     await access(file, constants.R_OK).catch(() => {
       throw new UsageError(`--${flag}: cannot read the file ${quote(file)}`)
     })
   }
+
   return files
 }

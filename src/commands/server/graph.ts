@@ -19,9 +19,13 @@ export default class ServerGraph extends NatsCommand {
   readonly impact = 'reads'
   static override summary = "Plot a server's load"
   static override examples = examples('n1', 'n1 --jetstream')
-  static override args = {server: Args.string({description: 'Name or id of the server (default: the only one)'})}
+  static override args = {
+    server: Args.string({description: 'Name or id of the server (default: the only one)'}),
+  }
   static override flags = {
-    jetstream: Flags.boolean({summary: 'Plot JetStream storage and API requests instead (also -j)'}),
+    jetstream: Flags.boolean({
+      summary: 'Plot JetStream storage and API requests instead (also -j)',
+    }),
   }
 
   async run() {
@@ -30,19 +34,33 @@ export default class ServerGraph extends NatsCommand {
     const servers = await this.servers()
     const server = args.server ?? (await onlyServer(servers))
 
-    const [messages, requests, errors] = [growth(), growth(), growth()]
+    const messages = growth()
+    const requests = growth()
+    const errors = growth()
+
     const sample = async (): Promise<{[caption: string]: number | undefined}> => {
-      const {answers} = await collectAnswers(servers, {kind: 'STATSZ', select: byNameOrId(server), expect: 1})
-      const {cpu, mem, connections, sent, received, jetstream} = conform(answers[0]!.data, STATISTICS)
+      const {answers} = await collectAnswers(servers, {
+        kind: 'STATSZ',
+        select: byNameOrId(server),
+        expect: 1,
+      })
+
+      const {cpu, mem, connections, sent, received, jetstream} = conform(
+        answers[0]!.data,
+        STATISTICS,
+      )
       const {memory, storage, api} = jetstream.stats
+
       // -j sets --json, which a graph does not support.
-      if (flags.jetstream || flags.json)
+      if (flags.jetstream || flags.json) {
         return {
           'API Requests / second': requests(api.total),
           'API Errors / second': errors(api.errors),
           'File Storage (bytes)': Number(storage),
           'Memory Storage (bytes)': Number(memory),
         }
+      }
+
       return {
         'CPU %': Number(cpu),
         'Memory (bytes)': Number(mem),
@@ -50,6 +68,7 @@ export default class ServerGraph extends NatsCommand {
         'Messages / second': messages(plus(sent.msgs, received.msgs)),
       }
     }
+
     await drawPlots(`Server Statistics for ${server}`, sample, this.interrupt)
   }
 }

@@ -12,7 +12,9 @@ export default class ServerInfo extends NatsCommand {
   static override summary = "Show a server's configuration and state"
   static override aliases = ['server:i']
   static override examples = examples('', 'n1 --json')
-  static override args = {server: Args.string({description: 'Name or id of the server (default: the connected one)'})}
+  static override args = {
+    server: Args.string({description: 'Name or id of the server (default: the connected one)'}),
+  }
   static override flags = {archive}
 
   async run() {
@@ -20,7 +22,13 @@ export default class ServerInfo extends NatsCommand {
     const {server: word} = args
     const select = word ? byNameOrId(word) : flags.archive ? {} : await this.connected()
     const servers = await this.servers(flags.archive)
-    const {answers} = await collectAnswers(servers, {kind: 'VARZ', select, expect: flags.archive ? undefined : 1})
+
+    const {answers} = await collectAnswers(servers, {
+      kind: 'VARZ',
+      select,
+      expect: flags.archive ? undefined : 1,
+    })
+
     const {server, data} = only(answers)
     this.log(renderServerInfo(server, data))
     return data as Varz

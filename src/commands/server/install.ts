@@ -25,12 +25,21 @@ export default class ServerInstall extends NatsCommand {
   async run() {
     const {flags} = await this.parse(ServerInstall)
     const version = flags.version?.replace(/^v/, '')
-    if (version !== undefined && !/^\d+\.\d+/.test(version))
-      throw new UsageError(`--version: ${quote(flags.version!)} is not a version`, 'give a version such as 2.10.27')
+    if (version !== undefined && !/^\d+\.\d+/.test(version)) {
+      throw new UsageError(
+        `--version: ${quote(flags.version!)} is not a version`,
+        'give a version such as 2.10.27',
+      )
+    }
 
     const suite = flags.suite as Suite | undefined
     const onStep = (step: string) => this.notice(step)
-    const installed = await installServer({version, suite, timeout: resolveTimeout(flags, process.env).value, onStep})
+    const installed = await installServer({
+      version,
+      suite,
+      timeout: resolveTimeout(flags, process.env).value,
+      onStep,
+    })
 
     this.log(
       `${installed.source === 'cache' ? 'Already installed' : 'Installed'} nats-server ${installed.version}: ${installed.path}`,

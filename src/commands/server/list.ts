@@ -32,7 +32,11 @@ export default class ServerList extends NatsCommand {
       summary: 'Order of the servers: names ascending, numbers descending',
     }),
     reverse: Flags.boolean({char: 'R', summary: 'Reverse the order'}),
-    compact: Flags.boolean({allowNo: true, default: true, summary: 'Show only the first part of host names'}),
+    compact: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Show only the first part of host names',
+    }),
     csv: Flags.boolean({summary: 'Print CSV with exact numbers'}),
     ...selection,
     archive,
@@ -44,24 +48,33 @@ export default class ServerList extends NatsCommand {
     const {args, flags} = await this.parse(ServerList)
     const {expect} = args
     const servers = await this.servers(flags.archive)
+
     const found: (ServerRow & {whole?: {server: ServerInfo; statsz: Statsz}})[] = []
     const read = (answer: Answer) => {
       const {server, data: statsz} = answer
-      found.push({...toServerRow(answer), whole: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined})
+      found.push({
+        ...toServerRow(answer),
+        whole: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined,
+      })
     }
+
     const question = {kind: 'STATSZ', select: selected(flags), expect: expect || undefined} as const
     const {faults, active} = await servers.ask(question, read)
 
     const rows = orderServers(found, flags.sort, flags.reverse)
-    if (flags.csv) this.log(serversCsv(rows).trimEnd())
-    else {
+    if (flags.csv) {
+      this.log(serversCsv(rows).trimEnd())
+    } else {
       this.log(() => renderServers(rows, flags.compact))
       const clusters = renderClusters(rows)
       if (clusters) this.log(styled`\n${clusters}`)
     }
+
     const isEverywhere = !flags.host && !flags.cluster && !flags.tags
-    if (isEverywhere && expect && active > expect)
+    if (isEverywhere && expect && active > expect) {
       this.warn(`${number(active)} servers are active, more than ${expect}`)
+    }
+
     return complete(
       rows.map(({whole}) => whole),
       faults,

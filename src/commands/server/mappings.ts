@@ -33,9 +33,12 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
     const {args} = await this.parse(ServerMappings)
     const source = args.source ?? (await askText('Source subject', 'SOURCE'))
     const map = subjectMapping(source, args.dest ?? (await askText('Destination', 'DEST')))
+
     const mapOne = (subject: string) => {
       const mapped = map(checkSubject(subject))
-      if (mapped === undefined) throw new CliError(`subject ${quote(subject)} does not match ${quote(source)}`)
+      if (mapped === undefined) {
+        throw new CliError(`subject ${quote(subject)} does not match ${quote(source)}`)
+      }
       return mapped
     }
 
@@ -45,7 +48,8 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
       return {subject: args.subject, mapped}
     }
 
-    let [count, failed] = [0, 0]
+    let count = 0
+    let failed = 0
     for await (const subject of isInputTerminal() ? asked() : linesOfStdin()) {
       count++
       let mapped: string | undefined
@@ -55,12 +59,16 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
         failed++
         this.warn((error as Error).message)
       }
+
       this.log(mapped)
       this.emit({subject, mapped})
     }
+
     if (failed === 0 || isInputTerminal()) return
     const exitCode = failed < count ? ExitCode.Partial : ExitCode.Failed
-    throw new CliError(`${number(failed)} of ${number(count)} subjects could not be mapped`, {exitCode})
+    throw new CliError(`${number(failed)} of ${number(count)} subjects could not be mapped`, {
+      exitCode,
+    })
   }
 }
 
@@ -73,6 +81,7 @@ async function* asked(): AsyncGenerator<string> {
 }
 
 async function* linesOfStdin(): AsyncGenerator<string> {
-  for await (const lines of readLines(openStdin(), MAX_SUBJECT_LENGTH))
+  for await (const lines of readLines(openStdin(), MAX_SUBJECT_LENGTH)) {
     for (const line of lines) yield line.toString().trimEnd()
+  }
 }

@@ -2,7 +2,12 @@ import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {askSecret} from '../../lib/output/ask.ts'
-import {findPasswordProblem, generatePassword, hashPassword, readPassword} from '../../lib/server/password.ts'
+import {
+  findPasswordProblem,
+  generatePassword,
+  hashPassword,
+  readPassword,
+} from '../../lib/server/password.ts'
 
 const DEFAULT_COST = 11
 const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>
@@ -28,7 +33,10 @@ export default class ServerPasswd extends NatsCommand {
         helpValue: 'PASSWORD',
         summary: 'Password, 10 characters to 72 bytes, or - to read it from stdin [env: PASSWORD]',
       }),
-      cost: cost({char: 'c', summary: 'Bcrypt cost, 4 to 31: each step doubles the time for a login'}),
+      cost: cost({
+        char: 'c',
+        summary: 'Bcrypt cost, 4 to 31: each step doubles the time for a login',
+      }),
       generate: Flags.boolean({char: 'g', summary: 'Generate and print a password'}),
     },
     {cost: String(DEFAULT_COST)},

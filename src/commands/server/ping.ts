@@ -32,6 +32,7 @@ export default class ServerPing extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(ServerPing)
     if (flags.count < 1) throw new UsageError('--count: at least 1 is needed')
+
     const {pinged, rtts, faults} = await this.ping(flags, args.expect || undefined)
 
     if (rtts.length > 0) {
@@ -39,12 +40,24 @@ export default class ServerPing extends NatsCommand {
       const figures = `max: ${max.toFixed(2)} min: ${min.toFixed(2)} avg: ${avg.toFixed(2)}`
       this.log(`\n---- ping statistics ----\n${rtts.length} replies ${figures}`)
       if (flags.count > 1) this.log(renderPinged(pinged))
-      if (flags.graph)
-        this.log(`\n${plot(rtts, 'Round trip time in ms', {width: columns(), height: Math.min(20, rows())})}`)
+
+      if (flags.graph) {
+        this.log(
+          `\n${plot(rtts, 'Round trip time in ms', {width: columns(), height: Math.min(20, rows())})}`,
+        )
+      }
     }
+
     const result = pinged.map(({rtts: own, ...server}) => {
-      const times = Object.entries(summaryOf(own)).map(([name, value]) => [name, Math.round(value * 1e6)])
-      return {...server, received: own.length, ...(Object.fromEntries(times) as ReturnType<typeof summaryOf>)}
+      const times = Object.entries(summaryOf(own)).map(([name, value]) => [
+        name,
+        Math.round(value * 1e6),
+      ])
+      return {
+        ...server,
+        received: own.length,
+        ...(Object.fromEntries(times) as ReturnType<typeof summaryOf>),
+      }
     })
     return complete(result, [...faults, ...silencesOf(pinged)])
   }
@@ -53,35 +66,49 @@ export default class ServerPing extends NatsCommand {
   private async ping({count: rounds, id}: {count: number; id: boolean}, expect?: number) {
     const servers = await this.servers()
     const ended = rounds > 1 ? this.ended() : new Promise<never>(() => {})
+
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
     const known = new Map<string, Pinged>()
     const rtts: number[] = []
     let missing: Fault[] = []
+
     for (let round = 0; round < rounds; round++) {
       const next = performance.now() + ROUND_MS
       const asked = collectAnswers(servers, {kind: 'STATSZ', expect}).catch((error) => {
-        if (round === 0 || !(error instanceof CliError && error.exitCode === ExitCode.Timeout)) throw error
+        if (round === 0 || !(error instanceof CliError && error.exitCode === ExitCode.Timeout)) {
+          throw error
+        }
         return {answers: [], faults: []}
       })
+
       const outcome = await Promise.race([asked, ended])
       if (!outcome) break
+
       const {answers, faults} = outcome
       if (round === 0) missing = faults
       for (const {server, rtt} of answers) {
-        this.log(`${id ? `${server.id} ` : ''}${server.name.padEnd(NAME_WIDTH)} rtt=${goDuration(rtt)}`)
+        this.log(
+          `${id ? `${server.id} ` : ''}${server.name.padEnd(NAME_WIDTH)} rtt=${goDuration(rtt)}`,
+        )
         rtts.push(rtt)
       }
+
       addRound(known, answers)
-      if (round < rounds - 1) await delay(Math.max(0, next - performance.now()), this.interrupt).catch(() => {})
+      if (round < rounds - 1) {
+        await delay(Math.max(0, next - performance.now()), this.interrupt).catch(() => {})
+      }
     }
+
     const pinged = [...known.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     return {pinged, rtts, faults: missing}
   }
 
   private ended(): Promise<undefined> {
     const {interrupt} = this
-    return new Promise((resolve) => interrupt.addEventListener('abort', () => resolve(undefined), {once: true}))
+    return new Promise((resolve) =>
+      interrupt.addEventListener('abort', () => resolve(undefined), {once: true}),
+    )
   }
 }
 
@@ -128,5 +155,7 @@ function renderPinged(servers: Pinged[]): Span {
 /** Servers that stopped responding. */
 const silencesOf = (servers: Pinged[]): Fault[] =>
   servers.flatMap(({name, sent, rtts}) =>
-    rtts.length < sent ? [{server: name, problem: `it did not answer ${sent - rtts.length} of ${sent} times`}] : [],
+    rtts.length < sent
+      ? [{server: name, problem: `it did not answer ${sent - rtts.length} of ${sent} times`}]
+      : [],
   )

@@ -37,9 +37,14 @@ export default class ServerRun extends LaunchCommand<
   )
   static override flags = withFallbacks(
     {
-      port: port({summary: 'Port for clients, 0 for a free one; in a cluster, that of the first server'}),
+      port: port({
+        summary: 'Port for clients, 0 for a free one; in a cluster, that of the first server',
+      }),
       ...serverFlags,
-      operator: text('OPERATOR', 'Accept users of this operator (accounts as of now, see `nats auth init`)'),
+      operator: text(
+        'OPERATOR',
+        'Accept users of this operator (accounts as of now, see `nats auth init`)',
+      ),
     },
     {port: '4222'},
   )
@@ -50,15 +55,20 @@ export default class ServerRun extends LaunchCommand<
     const {flags} = await this.parse(ServerRun)
     const {context} = flags
     this.grace = GRACE_MS
+
     // Check everything before a server is installed or started.
     const operator = flags.operator === undefined ? undefined : await findOperator(flags.operator)
     if (context !== undefined) await checkContexts(context, flags.config === undefined)
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     let isRunning = false
-    const onLog = showLog(this.warn, (line) => flags.trace || (isRunning && /\[(WRN|ERR|FTL)\]/.test(line)))
+    const onLog = showLog(
+      this.warn,
+      (line) => flags.trace || (isRunning && /\[(WRN|ERR|FTL)\]/.test(line)),
+    )
     const interrupt = this.untilClosed()
     const config = operator ? await configFor(operator) : flags.config
+
     // Without a context for the system account, the server accepts any login.
     const systemPassword = context !== undefined && config === undefined ? randomUUID() : undefined
     const options = {signal: interrupt, onLog, systemPassword}
@@ -66,8 +76,12 @@ export default class ServerRun extends LaunchCommand<
       if (!interrupt.aborted) throw error
     })
     if (!servers) return
+
     let saved: SavedContexts | undefined
-    const {currentSelection, removeTemporaryContexts} = await import('../../lib/connection/context/store.ts')
+    const {currentSelection, removeTemporaryContexts} = await import(
+      '../../lib/connection/context/store.ts'
+    )
+
     const selection = currentSelection()
     try {
       isRunning = true
@@ -75,14 +89,21 @@ export default class ServerRun extends LaunchCommand<
       const target = files && this.targetOf(servers, interrupt)
       if (target) await files.apply(target, this.notice)
       if (context !== undefined) saved = await saveContexts(context, url, systemPassword)
-      if (saved?.system_context)
+
+      if (saved?.system_context) {
         this.notice(`context ${context} selected; system account context: ${saved.system_context}`)
+      }
+
       if (operator) this.notice(`accepting users of operator ${flags.operator}`)
       this.log(url)
       this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
       if (interrupt.aborted) return
+
       if (target) files.follow(target, this.notice)
-      const how = await Promise.race([servers.ended, once(interrupt, 'abort').then(() => undefined)])
+      const how = await Promise.race([
+        servers.ended,
+        once(interrupt, 'abort').then(() => undefined),
+      ])
       if (how) throw new CliError(how)
     } finally {
       isRunning = false
@@ -93,7 +114,8 @@ export default class ServerRun extends LaunchCommand<
   }
 }
 
-const findOperator = async (name: string) => (await import('../../lib/auth/select.ts')).chooseOperator(name)
+const findOperator = async (name: string) =>
+  (await import('../../lib/auth/select.ts')).chooseOperator(name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function configFor(operator: Operator): Promise<string> {
@@ -101,13 +123,23 @@ async function configFor(operator: Operator): Promise<string> {
   const {serverConfig} = await import('../../lib/auth/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
   guard({folder})
+
   const file = join(folder, 'server.conf')
   // Each server has a TMPDIR of its own.
-  await writeFile(file, `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$TMPDIR')}`)
+  await writeFile(
+    file,
+    `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$TMPDIR')}`,
+  )
   return file
 }
 
-function serverRecord({name, url, port, httpUrl, pid}: Awaited<ReturnType<typeof launch>>['servers'][number]) {
+function serverRecord({
+  name,
+  url,
+  port,
+  httpUrl,
+  pid,
+}: Awaited<ReturnType<typeof launch>>['servers'][number]) {
   return {name, url, port, http_url: httpUrl, pid}
 }
 
@@ -115,14 +147,19 @@ type SavedContexts = {context: string; system_context?: string}
 
 /** @throws CliError (8) for a context that this command did not create */
 function checkOwn(name: string, description: string, saved: Context | undefined): void {
-  if (saved && saved.description !== description)
+  if (saved && saved.description !== description) {
     throw new CliError(`context "${name}" exists, and was not created by nats server run`, {
       exitCode: ExitCode.Conflict,
       hint: 'choose another name, or remove the context',
     })
+  }
 }
 
-/** Checks whether `saveContexts` can save its contexts. @throws UsageError for an invalid name; as checkOwn */
+/**
+ * Checks whether `saveContexts` can save its contexts.
+ *
+ * @throws UsageError for an invalid name; as checkOwn
+ */
 async function checkContexts(context: string, hasSystemAccount: boolean): Promise<void> {
   const {contextExists, readContext} = await import('../../lib/connection/context/store.ts')
   const check = (name: string, description: string) => {
@@ -132,8 +169,16 @@ async function checkContexts(context: string, hasSystemAccount: boolean): Promis
   if (hasSystemAccount) check(`${context}-sys`, SYSTEM_ACCOUNT)
 }
 
-/** Saves and selects a context, and saves another for the system account if it has a password. @returns their names */
-async function saveContexts(context: string, url: string, password?: string): Promise<SavedContexts> {
+/**
+ * Saves and selects a context, and saves another for the system account if it has a password.
+ *
+ * @returns their names
+ */
+async function saveContexts(
+  context: string,
+  url: string,
+  password?: string,
+): Promise<SavedContexts> {
   const {emptyContext} = await import('../../lib/connection/context/context.ts')
   const {selectContext, updateContext} = await import('../../lib/connection/context/store.ts')
   const save = (name: string, description: string, settings: object) =>
@@ -144,6 +189,7 @@ async function saveContexts(context: string, url: string, password?: string): Pr
   await save(context, SERVER, {url})
   await selectContext(context)
   if (password === undefined) return {context}
+
   const systemContext = `${context}-sys`
   await save(systemContext, SYSTEM_ACCOUNT, {url, user: 'sys', password})
   return {context, system_context: systemContext}

@@ -19,7 +19,10 @@ export default class ServerStreamCheck extends ReplicaCheck {
     'Replicas that differ are an error (exit code 10). They may differ for a moment while messages are being stored.'
   static override hidden = true
   static override examples = examples('--unsynced', '--stream ORDERS --csv')
-  static override flags = {stream: filterFlag('STREAM', 'Only streams with this name'), ...checkFlags}
+  static override flags = {
+    stream: filterFlag('STREAM', 'Only streams with this name'),
+    ...checkFlags,
+  }
 
   /** `status` is `IN SYNC` or lists what differs from the leader; `differences` is in percent. */
   async run() {
@@ -40,7 +43,11 @@ export default class ServerStreamCheck extends ReplicaCheck {
           ['Leader', 'leader'],
           ['Peers', formatPeers],
         ],
-        table: {right: [5, 6, 7, 8, 9, 10, 11], shorten: [14, 0], drop: [14, 3, 1, 13, 7, 8, 9, 6, 10, 2]},
+        table: {
+          right: [5, 6, 7, 8, 9, 10, 11],
+          shorten: [14, 0],
+          drop: [14, 3, 1, 13, 7, 8, 9, 6, 10, 2],
+        },
       },
       flags,
       ({stream}) => [undefined, stream].includes(flags.stream),

@@ -34,11 +34,18 @@ export default class ServiceInfo extends NatsCommand {
 
     const {timeout} = await this.settings()
     const services = new Services(await this.connect(), timeout.value)
-    const [infos, stats] = await allInOrder([services.all('INFO', whose), services.all('STATS', whose)])
+    const [infos, stats] = await allInOrder([
+      services.all('INFO', whose),
+      services.all('STATS', whose),
+    ])
 
     const known = matchStats(infos.instances, stats.instances)
     const instances = pattern ? withEndpoints(known.instances, pattern) : known.instances
     this.log(() => renderInfo(instances))
-    return complete({...instances[0], instances}, [...infos.faults, ...stats.faults, ...known.faults])
+    return complete({...instances[0], instances}, [
+      ...infos.faults,
+      ...stats.faults,
+      ...known.faults,
+    ])
   }
 }

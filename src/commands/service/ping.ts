@@ -22,7 +22,8 @@ export default class ServicePing extends NatsCommand {
     const services = new Services(await this.connect(), timeout.value)
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
     await services.ask('PING', {name}, () => true)
-    const pinged: (Pick<Info, 'type' | 'name' | 'id' | 'version' | 'metadata'> & {rtt: number})[] = []
+    const pinged: (Pick<Info, 'type' | 'name' | 'id' | 'version' | 'metadata'> & {rtt: number})[] =
+      []
     const faults = await services.ask('PING', {name}, (instance, rtt) => {
       this.log(`${`${instance.name} ${instance.id}`.padEnd(LABEL_WIDTH)} rtt=${goDuration(rtt)}`)
       pinged.push({...instance, rtt: Math.round(rtt * 1e6)})

@@ -18,7 +18,10 @@ If the service returns an error, it is printed with its code, and the exit code 
   static override args = {
     service: Args.string({required: true, description: 'Name of the service'}),
     endpoint: Args.string({required: true, description: 'Name of the endpoint, or its subject'}),
-    payload: Args.string({...mayBeEmpty, description: 'Body of the request; stdin if omitted or -'}),
+    payload: Args.string({
+      ...mayBeEmpty,
+      description: 'Body of the request; stdin if omitted or -',
+    }),
   }
   static override flags = {
     ...requestFlags,
@@ -34,8 +37,9 @@ If the service returns an error, it is printed with its code, and the exit code 
     const {timeout} = await this.settings()
     const services = new Services(await this.connect(), timeout.value)
     const {subject, instances, replies} = await findEndpoint(services, service, endpoint, flags.all)
-    if (flags.all && replies < instances)
+    if (flags.all && replies < instances) {
       this.warn(`${instances} instances share the requests: ${replies} of them will answer`)
+    }
     const options = {subject, replies, untilEmpty: false, timeout: timeout.value}
     await this.exchange(requests, {...options, fault: readServiceError})
   }

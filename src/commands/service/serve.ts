@@ -1,5 +1,13 @@
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, duration, examples, Flags, filterFlag, header, mayBeEmpty} from '../../lib/flags/flags.ts'
+import {
+  Args,
+  duration,
+  examples,
+  Flags,
+  filterFlag,
+  header,
+  mayBeEmpty,
+} from '../../lib/flags/flags.ts'
 import {encodeFlags} from '../../lib/message/encoding.ts'
 import type {Message} from '../../lib/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '../../lib/message/record.ts'
@@ -33,7 +41,8 @@ Instances with the same name share the requests. Headers of the reply identify t
       summary: 'Name of an endpoint (repeatable)',
     }),
     echo: Flags.boolean({
-      summary: 'Reply with the body and headers of the request (default without a body and --command)',
+      summary:
+        'Reply with the body and headers of the request (default without a body and --command)',
     }),
     command: filterFlag('COMMAND', 'Reply with the output of this command'),
     sleep: duration({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
@@ -46,10 +55,18 @@ Instances with the same name share the requests. Headers of the reply identify t
   async run() {
     const {args, flags} = await this.parse(ServiceServe)
     const name = checkServiceName('service', args.name)
-    const endpoints = [...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint)))]
+    const endpoints = [
+      ...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint))),
+    ]
+
     // The Go client accepts NAME=VALUE for this command only.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
-    const answer = compileAnswer({...flags, header, body: args.body, encoder: await this.encoder(flags)})
+    const answer = compileAnswer({
+      ...flags,
+      header,
+      body: args.body,
+      encoder: await this.encoder(flags),
+    })
 
     const signal = this.untilClosed()
     const nc = await this.connect()
@@ -62,7 +79,9 @@ Instances with the same name share the requests. Headers of the reply identify t
       interrupt: this.interrupt,
       concurrent: flags.command === undefined ? Infinity : MAX_COMMANDS,
       onReady: (id, listening) => {
-        this.notice(`NATS CLI Service ${name} handler ${id} waiting for requests on nats://${nc.getServer()}`)
+        this.notice(
+          `NATS CLI Service ${name} handler ${id} waiting for requests on nats://${nc.getServer()}`,
+        )
         for (const endpoint of listening) this.notice(`Listening on ${endpoint.subject}`)
       },
       onRequest: (request) => this.show(request),

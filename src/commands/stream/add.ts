@@ -38,10 +38,15 @@ export default class StreamAdd extends NatsCommand {
   static override flags = {
     ...addFlags,
     all: ignoredAll,
-    config: text('FILE', 'Read the configuration from a JSON file, such as the output of `stream info --json`'),
+    config: text(
+      'FILE',
+      'Read the configuration from a JSON file, such as the output of `stream info --json`',
+    ),
     defaults: Flags.boolean({summary: 'Use defaults for missing settings instead of prompting'}),
     output: text('FILE', 'Write the configuration to a file instead of creating the stream'),
-    validate: Flags.boolean({summary: 'Validate and print the configuration instead of creating the stream'}),
+    validate: Flags.boolean({
+      summary: 'Validate and print the configuration instead of creating the stream',
+    }),
     ...lossFlags,
   }
   static override contradictions = [contradictions, {'dry-run': ['output']}]
@@ -50,6 +55,7 @@ export default class StreamAdd extends NatsCommand {
     const {args, flags} = await this.parse(StreamAdd)
     if (args.stream !== undefined) checkName('stream', args.stream)
     const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
+
     // A draft needs no server.
     const isDraft = flags.validate || flags.output !== undefined
     const {name, options, asked} = file
@@ -58,6 +64,7 @@ export default class StreamAdd extends NatsCommand {
           checkFree: async (name) => (isDraft ? undefined : this.checkFree(name)),
           isLimitRequired: async () => !isDraft && this.isLimitRequired(),
         })
+
     const base = file ? ({...file.config, name} as StreamConfig) : newStream(name)
     const config = buildStream(base, options)
     checkConfig(config, STREAM_FIELDS)
@@ -66,39 +73,50 @@ export default class StreamAdd extends NatsCommand {
       if (file) checkKnownFields(file, STREAM_FIELDS)
       const draft = file ? config : createDraft(config)
       if (flags.validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
+
       if (flags.output !== undefined) {
         writeNamedFile(flags.output, `${toJson(draft, 2)}\n`, this.warn)
         this.notice(`Wrote the configuration of ${config.name} to ${flags.output}`)
       }
+
       return draft
     }
+
     const api = await this.jetstream()
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss({effect: `create Stream ${config.name}`, forecasts}, flags)
+    const announcement = await this.announceLoss(
+      {effect: `create Stream ${config.name}`, forecasts},
+      flags,
+    )
 
     const createOptions = {
       chooseLimit: flags.defaults && flags['max-bytes'] === undefined,
       requestWindow: !file && flags['dupe-window'] === undefined,
     }
-    const info = await withFile(api, file, STREAM_FIELDS, () => createStream(api, config, announcement, createOptions))
+    const info = await withFile(api, file, STREAM_FIELDS, () =>
+      createStream(api, config, announcement, createOptions),
+    )
 
     this.log(`Stream ${info.config.name} was created\n`)
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info)) this.notice(advice)
+
     if (asked) {
       const build = (changed: StreamOptions) => buildStream(base, changed)
       this.notice(`Equivalent command:\n${commandLine(name, options, build)}`)
     }
+
     return info
   }
 
   private async checkFree(name: string): Promise<void> {
     const exists = await ifPermitted(ifFound(streamInfo(await this.jetstream(), name)))
-    if (exists)
+    if (exists) {
       throw new CliError(`stream name already in use: ${name}`, {
         exitCode: ExitCode.Conflict,
         hint: `change it: nats stream edit ${name}`,
       })
+    }
   }
 
   /** Whether the account requires a size limit for streams. */

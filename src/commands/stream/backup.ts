@@ -14,7 +14,10 @@ export default class StreamBackup extends NatsCommand {
 
 The backup is restarted up to twice if no data arrives within --timeout, the connection is lost or the stream leader changes. Older servers cannot back up streams with memory storage.`
   static override aliases = ['stream:snapshot']
-  static override examples = examples('ORDERS orders-backup', 'ORDERS orders-backup --check --no-consumers')
+  static override examples = examples(
+    'ORDERS orders-backup',
+    'ORDERS orders-backup --check --no-consumers',
+  )
   static override args = {
     stream: Args.string({description: 'Stream to back up', required: true}),
     target: Args.string({description: 'Folder for the backup', required: true}),

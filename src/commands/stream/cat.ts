@@ -55,6 +55,7 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
       writer.writeFrame(frame, delivery)
       return ++written >= limit
     }
+
     await writeMessages(writer.output, message, (receiver) =>
       readSlice(api, slice, receiver, {warn: this.warn, interrupt}),
     )

@@ -18,7 +18,9 @@ export default class StreamCopy extends NatsCommand {
   static override description =
     'Messages and consumers are not copied. Two streams cannot store the same subjects, so pass --subjects.'
   static override aliases = ['stream:cp']
-  static override examples = ['<%= config.bin %> <%= command.id %> ORDERS ORDERS-TEST --subjects "test.orders.>"']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> ORDERS ORDERS-TEST --subjects "test.orders.>"',
+  ]
   static override args = {
     source: Args.string({required: true, description: 'Stream to copy'}),
     destination: Args.string({required: true, description: 'Name of the new stream'}),
@@ -29,14 +31,19 @@ export default class StreamCopy extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamCopy)
     checkName('stream', args.destination)
-    if (args.source === args.destination) throw new UsageError('source and destination are the same stream')
+    if (args.source === args.destination) {
+      throw new UsageError('source and destination are the same stream')
+    }
     const api = await this.jetstream()
     const source = await pickStreamInfo(api, args.source, {all: flags.all})
     const {sealed: _, ...base} = withoutServerMetadata(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS)
     const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss({effect: `create Stream ${config.name}`, forecasts}, flags)
+    const announcement = await this.announceLoss(
+      {effect: `create Stream ${config.name}`, forecasts},
+      flags,
+    )
 
     const info = await createStream(api, config, announcement)
 

@@ -15,15 +15,26 @@ import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {updateStream} from '../../lib/jetstream/make-stream.ts'
 import {all, streamArg} from '../../lib/jetstream/pick.ts'
 import {pickStreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
-import {aboutField, buildStream, contradictions, removalFlags, streamFlags} from '../../lib/stream/config/flags.ts'
+import {
+  aboutField,
+  buildStream,
+  contradictions,
+  removalFlags,
+  streamFlags,
+} from '../../lib/stream/config/flags.ts'
 import {renderStreamInfo} from '../../lib/stream/info.ts'
 
 export default class StreamEdit extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Edit a stream'
-  static override description = changeDescription('name, retention policy and storage of the stream')
+  static override description = changeDescription(
+    'name, retention policy and storage of the stream',
+  )
   static override aliases = ['stream:update']
-  static override examples = examples('ORDERS --max-age 30d --force', 'ORDERS --config orders.json --dry-run')
+  static override examples = examples(
+    'ORDERS --max-age 30d --force',
+    'ORDERS --config orders.json --dry-run',
+  )
   static override args = {stream: streamArg}
   static override flags = {all, ...streamFlags, ...removalFlags, ...changeFlags('stream')}
   static override contradictions = [contradictions, {interactive: ['config']}]
@@ -46,7 +57,13 @@ export default class StreamEdit extends NatsCommand {
         identity: STREAM,
         about: aboutField,
         forecast: (after) =>
-          forecastLoss(api, title, {kind: 'stream', stream: before.name, action: 'update', before, after}),
+          forecastLoss(api, title, {
+            kind: 'stream',
+            stream: before.name,
+            action: 'update',
+            before,
+            after,
+          }),
         build: (config) => buildStream(config, flags),
         update: async (config, announcement) => {
           await updateStream(api, before, config, announcement)
@@ -54,7 +71,11 @@ export default class StreamEdit extends NatsCommand {
           return streamInfo(api, before.name)
         },
       },
-      {file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive), 'dry-run': flags['dry-run']},
+      {
+        file,
+        interactive: wantsEditor(namesOfGiven(raw), flags.interactive),
+        'dry-run': flags['dry-run'],
+      },
       {
         announce: (text) => this.announce(text, flags),
         warn: (text) => this.warn(this.withTarget(text)),

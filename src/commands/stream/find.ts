@@ -28,8 +28,11 @@ export default class StreamFind extends NatsCommand {
     const names = items.map(({config}) => config.name).sort()
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 
-    if (names.length > 0) this.log(flags.names ? names.join('\n') : styled`${renderStreams(title, items)}\n`)
-    else if (!flags.names && missing.length === 0) this.log('No Streams found')
+    if (names.length > 0) {
+      this.log(flags.names ? names.join('\n') : styled`${renderStreams(title, items)}\n`)
+    } else if (!flags.names && missing.length === 0) {
+      this.log('No Streams found')
+    }
     checkComplete(missing, names)
     return names
   }

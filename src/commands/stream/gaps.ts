@@ -37,11 +37,15 @@ export default class StreamGaps extends NatsCommand {
     const stream = info.config.name
     const needsReading = (info.state.num_deleted ?? 0) > MAX_LISTED
     if (needsReading) {
-      this.notice(`WARNING: finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`)
+      this.notice(
+        `WARNING: finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
+      )
       await this.confirm(`Really read all of Stream ${stream}?`, flags)
     }
 
-    const gaps = needsReading ? await this.readGaps(api, info, flags.progress) : await listGaps(api, info)
+    const gaps = needsReading
+      ? await this.readGaps(api, info, flags.progress)
+      : await listGaps(api, info)
 
     const title = `${counted(gaps.length, 'gap')} found in Stream ${stream}`
     const rows = () => gaps.map((gap) => gap.map((sequence) => number(sequence)))
@@ -51,11 +55,16 @@ export default class StreamGaps extends NatsCommand {
   }
 
   /** Finds the gaps by reading the headers of all messages. */
-  private async readGaps(api: JetStreamApi, {config, state}: StreamInfo, isShown: boolean): Promise<Gap[]> {
+  private async readGaps(
+    api: JetStreamApi,
+    {config, state}: StreamInfo,
+    isShown: boolean,
+  ): Promise<Gap[]> {
     const progress = isShown ? new Progress(state.messages) : undefined
     const gaps: Gap[] = []
     let expected = state.first_seq
     let read = 0
+
     const receiver: Receiver = {
       message(_frame, {sequence}) {
         if (sequence > expected) gaps.push([expected, minus(sequence, 1)])
@@ -64,9 +73,16 @@ export default class StreamGaps extends NatsCommand {
       },
       chunk: () => progress?.update(read),
     }
+
     const range = {start: {sequence: expected}, end: state.last_seq}
-    await readSlice(api, {stream: config.name, subjects: [], ...range, headersOnly: true}, receiver, {warn: this.warn})
+    await readSlice(
+      api,
+      {stream: config.name, subjects: [], ...range, headersOnly: true},
+      receiver,
+      {warn: this.warn},
+    )
     progress?.finish()
+
     // The newest messages may be deleted, too.
     if (expected <= state.last_seq) gaps.push([expected, state.last_seq])
     return gaps
@@ -76,13 +92,18 @@ export default class StreamGaps extends NatsCommand {
 async function listGaps(api: JetStreamApi, {config, state}: StreamInfo): Promise<Gap[]> {
   // Server 2.10 lists the sequence 0 for a stream that never had a message.
   if (!state.num_deleted) return []
+
   const subject = `STREAM.INFO.${config.name}`
-  const {state: now} = await api.request<{state?: {deleted?: Integer[] | null}}>(subject, {deleted_details: true})
+  const {state: now} = await api.request<{state?: {deleted?: Integer[] | null}}>(subject, {
+    deleted_details: true,
+  })
+
   const gaps: Gap[] = []
   for (const sequence of [...(now?.deleted ?? [])].sort(compareIntegers)) {
     const last = gaps.at(-1)
     if (last && plus(last[1], 1) === sequence) last[1] = sequence
     else gaps.push([sequence, sequence])
   }
+
   return gaps
 }

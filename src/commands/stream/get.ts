@@ -10,14 +10,20 @@ import {renderItem} from '../../lib/stream/messages.ts'
 export default class StreamGet extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Get a message'
-  static override examples = examples('ORDERS 1', 'ORDERS --last-for "orders.*"', 'ORDERS 1 --raw > body.bin')
+  static override examples = examples(
+    'ORDERS 1',
+    'ORDERS --last-for "orders.*"',
+    'ORDERS 1 --raw > body.bin',
+  )
   static override args = {
     stream: Args.string({description: 'Stream to read; prompts in a terminal if omitted'}),
     id: sequenceArg({description: 'Sequence of the message'}),
   }
   static override flags = {
     all,
-    'last-for': text('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {char: 'S'}),
+    'last-for': text('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {
+      char: 'S',
+    }),
     raw: Flags.boolean({summary: 'Print only the body, without a newline'}),
     translate: filterFlag('COMMAND', 'Command that converts the body, run without a shell'),
     ...decodeFlags,
@@ -27,20 +33,33 @@ export default class StreamGet extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamGet)
     const {'last-for': subject, translate: command} = flags
-    if (args.id !== undefined && subject !== undefined)
+    if (args.id !== undefined && subject !== undefined) {
       throw new UsageError('a sequence cannot be combined with --last-for')
+    }
     if (args.id === 0) throw new UsageError('sequences start at 1')
-    const {decoder} = await this.printing(command === undefined ? flags : {decode: 'none'}, 'stored')
+
+    const {decoder} = await this.printing(
+      command === undefined ? flags : {decode: 'none'},
+      'stored',
+    )
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
+
     const query =
       subject !== undefined
         ? {last_by_subj: subject}
-        : {seq: args.id ?? (await askSequence('Message sequence to retrieve', 'a sequence or --last-for'))}
+        : {
+            seq:
+              args.id ??
+              (await askSequence('Message sequence to retrieve', 'a sequence or --last-for')),
+          }
 
     const stored = await getMessage(api, stream, query)
     const which = 'seq' in query ? `message ${query.seq}` : `message on "${subject}"`
-    if (!stored) throw new NotFoundError(`there is no ${which} in ${stream}: no message found (10037)`)
+    if (!stored) {
+      throw new NotFoundError(`there is no ${which} in ${stream}: no message found (10037)`)
+    }
+
     const message = toMessage(stored)
     if (command !== undefined) message.data = await new Translation(command).bodyOf(message)
     decoder?.apply(message)

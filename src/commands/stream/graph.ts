@@ -17,7 +17,8 @@ export default class StreamGraph extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
 
-    const [stored, deleted] = [growth(), growth()]
+    const stored = growth()
+    const deleted = growth()
     const sample = async () => {
       const {last_seq, messages} = (await streamInfo(api, stream)).state
       return {

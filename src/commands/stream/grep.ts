@@ -64,8 +64,13 @@ The exit code is 1 if nothing matches.`
     const {args, flags} = await this.parse(StreamGrep)
     const {stream, pattern} = args
     const {limit = Infinity, around = 0} = flags
-    if (pattern === undefined && flags['json-path'] === undefined)
-      throw new UsageError("required argument 'pattern' not provided", 'pass a pattern or --json-path')
+    if (pattern === undefined && flags['json-path'] === undefined) {
+      throw new UsageError(
+        "required argument 'pattern' not provided",
+        'pass a pattern or --json-path',
+      )
+    }
+
     const matches = compileMatcher({
       pattern,
       fixed: flags['fixed-strings'],
@@ -75,7 +80,9 @@ The exit code is 1 if nothing matches.`
       jsonPath: flags['json-path'],
     })
     checkName('stream', stream)
-    const [before, after] = [flags['before-context'] ?? around, flags['after-context'] ?? around]
+
+    const before = flags['before-context'] ?? around
+    const after = flags['after-context'] ?? around
     const printing = await this.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
     const api = await this.jetstream()
@@ -89,6 +96,7 @@ The exit code is 1 if nothing matches.`
       if (gap && before + after > 0 && form !== 'json') output.writeText('--\n')
       writer.write(stored, before + after > 0 ? `,"match":${match}` : '')
     })
+
     const isMatch = (message: Message) => decoder?.finds(message, matches) ?? matches(message)
     let found = 0
     const message: Receiver['message'] = (frame, delivery) => {
@@ -100,9 +108,19 @@ The exit code is 1 if nothing matches.`
       window.add(stored, match)
       return found >= limit && window.isSettled()
     }
-    if (slice && limit > 0)
-      await writeMessages(output, message, (receiver) => readSlice(api, slice, receiver, {warn: this.warn, interrupt}))
-    if (flags.count) output.writeText(form === 'json' ? `${JSON.stringify({stream, count: found})}\n` : `${found}\n`)
+
+    if (slice && limit > 0) {
+      await writeMessages(output, message, (receiver) =>
+        readSlice(api, slice, receiver, {warn: this.warn, interrupt}),
+      )
+    }
+
+    if (flags.count) {
+      output.writeText(
+        form === 'json' ? `${JSON.stringify({stream, count: found})}\n` : `${found}\n`,
+      )
+    }
+
     await output.end()
     decoder?.finish()
     if (found === 0 && !interrupt?.aborted) throw new CliError(`no messages in ${stream} match`)

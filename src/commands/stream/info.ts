@@ -11,7 +11,11 @@ export default class StreamInfo extends NatsCommand {
   static override aliases = ['stream:nfo', 'stream:i']
   static override examples = examples('ORDERS', 'ORDERS --json > orders.json')
   static override args = {stream: streamArg}
-  static override flags = {all, state: Flags.boolean({summary: 'Show only the state'}), 'no-select': noSelect}
+  static override flags = {
+    all,
+    state: Flags.boolean({summary: 'Show only the state'}),
+    'no-select': noSelect,
+  }
 
   async run() {
     const {args, flags} = await this.parse(StreamInfo)

@@ -24,21 +24,27 @@ export default class StreamLs extends NatsCommand {
     const {flags} = await this.parse(StreamLs)
     const api = await this.jetstream()
     const isShown = (name: string) => flags.all || !isSystemStream(name)
+
     // Names need no information from each stream.
     if (flags.names || this.jsonOutput) {
       const names = await streamNames(api, flags.subject)
       if (names.length > 0) this.log(names.join('\n'))
       return names.filter(isShown)
     }
+
     const listing = await listReachableStreams(api, flags.subject)
     const shown = listing.items.filter(({config}) => isShown(config.name))
     const missing = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
     const title = flags.subject ? `Streams matching ${flags.subject}` : 'Streams'
 
     const none =
-      listing.items.length > 0 ? 'No Streams defined, pass -a to include system streams' : 'No Streams defined'
+      listing.items.length > 0
+        ? 'No Streams defined, pass -a to include system streams'
+        : 'No Streams defined'
+
     if (shown.length > 0) this.log(styled`${renderStreams(title, shown)}\n`)
     else if (missing.length === 0) this.log(none)
+
     checkComplete(missing)
   }
 }

@@ -56,6 +56,7 @@ export default class StreamPurge extends BulkCommand {
     const api = await this.jetstream()
     const selection = {filter: flags.subject, seq: flags.seq, keep: flags.keep}
     const options = {...selection, force: flags.force}
+
     const count = (info: StreamInfo) => {
       checkDeletable([info.config], 'deny_purge')
       return countPurged(api, info, selection, this.warn)
@@ -73,17 +74,24 @@ export default class StreamPurge extends BulkCommand {
         flags,
       )
     }
+
     const info = await streamInfo(api, await pickStream(api, words[0], pickOptions(flags)))
     // Counting can take long, and --force does not show the number.
     const expected = flags.force && !flags['dry-run'] ? 0 : await count(info)
     const effect = `purge ${counted(expected, 'message')} from ${info.config.name}`
+
     const step = this.purge(api, info, expected, options)
     const run = async (announcement: Announcement) => {
       const result = await step.run(announcement)
       this.log(`\n${renderStreamState(result)}`)
       return result
     }
-    return this.changeOne({effect, streams: [step.name], isChange: expected > 0}, {...step, run}, flags)
+
+    return this.changeOne(
+      {effect, streams: [step.name], isChange: expected > 0},
+      {...step, run},
+      flags,
+    )
   }
 
   private purge(
@@ -98,7 +106,10 @@ export default class StreamPurge extends BulkCommand {
       expected: {...info, purged: expected},
       run: async (announcement) => {
         if (!force) checkAsShown(info, await streamInfo(api, name))
-        const purged = await explainFailure('could not purge Stream', purgeStream(api, name, selection, announcement))
+        const purged = await explainFailure(
+          'could not purge Stream',
+          purgeStream(api, name, selection, announcement),
+        )
         this.logDeletion(`Purged ${counted(purged, 'message')} from ${name}`)
         return {...(await streamInfo(api, name)), purged}
       },

@@ -48,6 +48,7 @@ export default class StreamReport extends NatsCommand {
     const {flags} = await this.parse(StreamReport)
     if (flags.watch === undefined) this.notice('Obtaining Stream stats')
     const api = await this.jetstream()
+
     const round = () => createReport(api, flags)
     if (flags.watch !== undefined) {
       const {watchReport} = await import('../../lib/output/watch.ts')
@@ -64,6 +65,7 @@ export default class StreamReport extends NatsCommand {
     if (flags.dot) writeNamedFile(flags.dot, toDot(result.replication), this.warn)
     if (flags.csv) this.log(renderReportCsv(result.streams).trimEnd())
     else if (result.streams.length > 0 || unreachable.length === 0) this.log(text)
+
     for (const warning of warnings) this.notice(warning)
     checkComplete(unreachable, result)
     return result
@@ -73,11 +75,13 @@ export default class StreamReport extends NatsCommand {
 async function createReport(api: JetStreamApi, flags: Given<typeof StreamReport.flags>) {
   const listing = await listReachableStreams(api, flags.subject)
   const {items, missing, offline} = listing
-  const order = (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
+  const order =
+    (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
   const isShown = (name: string) => flags.all || !isSystemStream(name)
   const unreachable = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
   const streams = sortStreams(items, order).filter(
-    ({config, cluster}) => isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
+    ({config, cluster}) =>
+      isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
   )
   const replication = listReplications(streams)
   const leaders = countLeaders(streams.map(({cluster}) => cluster))

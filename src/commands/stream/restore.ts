@@ -25,8 +25,13 @@ export default class StreamRestore extends NatsCommand {
     `The stream gets the name that it has in the backup; it must not exist yet. Messages keep their sequences and times.
 
 A restore that cannot be completed (a damaged archive, a lost connection, an interrupt) leaves nothing: what was restored is removed. When that is not possible, the exit code is 9.`
-  static override examples = examples('orders-backup', 'orders-backup --cluster east --tag ssd --replicas 3')
-  static override args = {file: Args.string({description: 'Folder with the backup', required: true})}
+  static override examples = examples(
+    'orders-backup',
+    'orders-backup --cluster east --tag ssd --replicas 3',
+  )
+  static override args = {
+    file: Args.string({description: 'Folder with the backup', required: true}),
+  }
   static override flags = {
     all: ignoredAll,
     progress: Flags.boolean({
@@ -46,16 +51,28 @@ A restore that cannot be completed (a damaged archive, a lost connection, an int
     this.finishChanges()
     const {cluster, tag: tags, replicas} = flags
     const folder = args.file
-    const file = flags.config === undefined ? undefined : readConfigFile(flags.config, STREAM_FIELDS).config
+    const file =
+      flags.config === undefined ? undefined : readConfigFile(flags.config, STREAM_FIELDS).config
     const backup = override(readDescription(folder), {file, cluster, tags, replicas})
     const {name} = backup.config
     const api = await this.jetstream()
     await checkAbsent(api, name)
+
     const forecasts = [await forecastNewStream(api, backup.config)]
-    const announcement = await this.announceLoss({effect: `restore Stream ${name}`, forecasts}, flags)
+    const announcement = await this.announceLoss(
+      {effect: `restore Stream ${name}`, forecasts},
+      flags,
+    )
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    return restoreWithProgress(api, folder, backup, {log, notice, warn, signal, progress: flags.progress, announcement})
+    return restoreWithProgress(api, folder, backup, {
+      log,
+      notice,
+      warn,
+      signal,
+      progress: flags.progress,
+      announcement,
+    })
   }
 }

@@ -37,21 +37,32 @@ export default class StreamRm extends BulkCommand {
     const {args, flags} = await this.parse(StreamRm)
     const words = args.stream ?? []
     refuseAll(words, flags)
-    if (flags.force && words.length === 0) throw new UsageError('--force needs the name of the stream')
+    if (flags.force && words.length === 0) {
+      throw new UsageError('--force needs the name of the stream')
+    }
+
     const api = await this.jetstream()
 
     if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
       const steps = streams.map((info) => this.removal(api, info.config.name, info, flags))
       const effect = `delete ${describeStreams(streams)}`
-      const forecasts = await mapConcurrently(streams, CONCURRENCY, (info) => forecastDeletedStream(api, info))
+      const forecasts = await mapConcurrently(streams, CONCURRENCY, (info) =>
+        forecastDeletedStream(api, info),
+      )
       return this.changeSeveral({table: renderSelected(streams), effect, forecasts, steps}, flags)
     }
+
     const stream = await pickStream(api, words[0], pickOptions(flags))
     const info = await infoForRemoval(api, stream)
     const effect = `delete Stream ${stream}${describeContent(info)}`
     const forecasts = info ? [await forecastDeletedStream(api, info)] : []
-    return this.changeOne({effect, streams: [stream], forecasts}, this.removal(api, stream, info, flags), flags)
+
+    return this.changeOne(
+      {effect, streams: [stream], forecasts},
+      this.removal(api, stream, info, flags),
+      flags,
+    )
   }
 
   /** @param info undefined if it is not known */

@@ -3,7 +3,13 @@ import {NatsCommand} from '../../lib/command.ts'
 import {confirmation, sequenceArg} from '../../lib/flags/flags.ts'
 import {ApiError} from '../../lib/jetstream/api.ts'
 import {deleteMessage} from '../../lib/jetstream/loss/requests.ts'
-import {askSequence, offerAll, pickOptions, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
+import {
+  askSequence,
+  offerAll,
+  pickOptions,
+  pickStream,
+  streamArg,
+} from '../../lib/jetstream/pick.ts'
 import {checkDeletable} from '../../lib/jetstream/remove.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
 
@@ -11,7 +17,10 @@ export default class StreamRmm extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a message'
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS 12 --force']
-  static override args = {stream: streamArg, id: sequenceArg({description: 'Sequence of the message'})}
+  static override args = {
+    stream: streamArg,
+    id: sequenceArg({description: 'Sequence of the message'}),
+  }
   static override flags = {all: offerAll, ...confirmation}
 
   async run() {

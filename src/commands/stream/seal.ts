@@ -17,7 +17,10 @@ export default class StreamSeal extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const question = `Really seal Stream ${stream}, sealed streams can not be unsealed or modified?`
-    const announcement = await this.confirmChange({effect: `seal Stream ${stream}`, question, streams: [stream]}, flags)
+    const announcement = await this.confirmChange(
+      {effect: `seal Stream ${stream}`, question, streams: [stream]},
+      flags,
+    )
 
     const {config} = await streamInfo(api, stream)
     const info = await updateStream(api, config, {...config, sealed: true}, announcement)

@@ -34,7 +34,10 @@ export default class StreamSubjects extends NatsCommand {
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const subjects = await streamSubjects(api, stream, args.filter)
     const byMessages = flags.sort === 'messages' || flags.sort === 'count'
-    subjects.sort((a, b) => (byMessages && compareIntegers(a.messages, b.messages)) || (a.name < b.name ? -1 : 1))
+    subjects.sort(
+      (a, b) =>
+        (byMessages && compareIntegers(a.messages, b.messages)) || (a.name < b.name ? -1 : 1),
+    )
     if (flags.reverse) subjects.reverse()
 
     const title = `${number(subjects.length)} Subjects in stream ${stream}`

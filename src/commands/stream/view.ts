@@ -2,7 +2,15 @@ import {UsageError} from '../../lib/base/errors.ts'
 import {plus} from '../../lib/base/integers.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {Args, countArg, duration, examples, Flags, filterFlag, sequence} from '../../lib/flags/flags.ts'
+import {
+  Args,
+  countArg,
+  duration,
+  examples,
+  Flags,
+  filterFlag,
+  sequence,
+} from '../../lib/flags/flags.ts'
 import {all, pickStream} from '../../lib/jetstream/pick.ts'
 import type {Position} from '../../lib/jetstream/read/position.ts'
 import {readSlice} from '../../lib/jetstream/read/reader.ts'
@@ -37,20 +45,35 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     subject: filterFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
     ...printFlags,
   }
-  static override contradictions = [{id: ['since'], translate: ['decode', 'schema']} as const, PRINT_CONTRADICTIONS]
+  static override contradictions = [
+    {id: ['since'], translate: ['decode', 'schema']} as const,
+    PRINT_CONTRADICTIONS,
+  ]
 
   async run() {
     const {args, flags} = await this.parse(StreamView)
-    if (!isInputTerminal() || !isOutputTerminal())
-      throw new UsageError('paging needs a terminal', 'use `nats stream cat` to write messages to a file or pipe')
-    if (args.size > MAX_PAGE) this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
+    if (!isInputTerminal() || !isOutputTerminal()) {
+      throw new UsageError(
+        'paging needs a terminal',
+        'use `nats stream cat` to write messages to a file or pipe',
+      )
+    }
+
+    if (args.size > MAX_PAGE) {
+      this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
+    }
+
     const size = Math.min(Math.max(args.size, 1), MAX_PAGE)
-    const printing = await this.printing(flags.translate === undefined ? flags : {...flags, decode: 'none'}, 'stored')
+    const printing = await this.printing(
+      flags.translate === undefined ? flags : {...flags, decode: 'none'},
+      'stored',
+    )
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const writer = new MessageWriter(stream, printing)
 
-    let from: Position = flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
+    let from: Position =
+      flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
     for (;;) {
       const page: StreamMessage[] = []
       const message: Receiver['message'] = (frame, delivery) => {
@@ -58,19 +81,25 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         stored.message.data = Buffer.from(stored.message.data)
         return page.push(stored) === size
       }
+
       const subject = flags.subject === undefined ? [] : [flags.subject]
       const slice = await resolveSlice(api, stream, {subject, from}, this.warn)
       if (slice) await readSlice(api, slice, {message}, {warn: this.warn})
+
       for (const stored of page) {
         const {message} = stored
-        if (flags.translate !== undefined) message.data = await new Translation(flags.translate).bodyOf(message)
+        if (flags.translate !== undefined) {
+          message.data = await new Translation(flags.translate).bodyOf(message)
+        }
         writer.write(stored)
       }
+
       await writer.output.end()
       if (page.length < size) break
       if (!(await askYes('Next Page?', '--raw', true))) return
       from = {sequence: plus(page.at(-1)!.sequence, 1)}
     }
+
     this.notice('Reached apparent end of data')
     printing.decoder?.finish()
   }

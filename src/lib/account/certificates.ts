@@ -2,7 +2,9 @@ import {X509Certificate} from 'node:crypto'
 import {BasicOCSPResponse, Certificate, OCSPResponse} from 'pkijs'
 import type {ShownCertificate} from '../wire/transport.ts'
 
-/** The status of the server's certificate, as the CA reports it through the server (OCSP stapling). */
+/**
+ * The status of the server's certificate, as the CA reports it through the server (OCSP stapling).
+ */
 export type OcspInfo = {status: 'good' | 'revoked' | 'unknown' | 'not signed by the authority'}
 
 const SIGNATURES: {[oid: string]: string} = {
@@ -21,7 +23,13 @@ const SIGNATURES: {[oid: string]: string} = {
 export function listCertificateChain({peer}: ShownCertificate): Buffer[] {
   const chain: Buffer[] = []
   // A root certificate is its own issuer.
-  for (let at = peer; at?.raw && !chain.some((raw) => raw.equals(at.raw)); at = at.issuerCertificate) chain.push(at.raw)
+  for (
+    let at = peer;
+    at?.raw && !chain.some((raw) => raw.equals(at.raw));
+    at = at.issuerCertificate
+  ) {
+    chain.push(at.raw)
+  }
   return chain
 }
 
@@ -44,10 +52,15 @@ export type CertificateInfo = {
 export function describeCertificate(raw: Buffer): CertificateInfo {
   const certificate = new X509Certificate(raw)
   // Names with a comma or a quote are written as JSON strings.
-  const names = [...(certificate.subjectAltName ?? '').matchAll(/([\w ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g)]
+  const names = [
+    ...(certificate.subjectAltName ?? '').matchAll(/([\w ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g),
+  ]
   const named = (kind: string): string[] =>
-    names.flatMap(([, own, name = '']) => (own === kind ? [name.startsWith('"') ? JSON.parse(name) : name] : []))
+    names.flatMap(([, own, name = '']) =>
+      own === kind ? [name.startsWith('"') ? JSON.parse(name) : name] : [],
+    )
   const algorithm = Certificate.fromBER(raw).signatureAlgorithm.algorithmId
+
   return {
     subject: certificate.subject.split('\n').reverse().join(','),
     is_ca: certificate.ca,
@@ -68,14 +81,17 @@ export async function readStaple(
   chain: Buffer[],
 ): Promise<OcspInfo | undefined> {
   if (!staple) return undefined
+
   const [own, issuer, ...roots] = chain.map((raw) => Certificate.fromBER(raw))
   const content = OCSPResponse.fromBER(staple).responseBytes?.response.valueBlock.valueHexView
   if (!own || !issuer || !content) return {status: 'unknown'}
+
   const response = BasicOCSPResponse.fromBER(content)
   // The response is signed by the issuer, or by a certificate in the response.
   response.certs = [...(response.certs ?? []), issuer]
   const isSigned = await response.verify({trustedCerts: [issuer, ...roots]}).catch(() => false)
   if (!isSigned) return {status: 'not signed by the authority'}
+
   const {isForCertificate, status} = await response.getCertificateStatus(own, issuer)
   return {status: (isForCertificate && (['good', 'revoked'] as const)[status]) || 'unknown'}
 }

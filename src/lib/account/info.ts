@@ -29,8 +29,11 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
 
 const limitOf = (value: Integer | undefined, show: (value: Integer) => string) =>
   value !== undefined && value > 0 ? show(value) : 'Unlimited'
-const ofLimit = (used: Integer | undefined, value: Integer | undefined, show: (value: Integer) => string) =>
-  `${show(used ?? 0)} of ${limitOf(value, show)}`
+const ofLimit = (
+  used: Integer | undefined,
+  value: Integer | undefined,
+  show: (value: Integer) => string,
+) => `${show(used ?? 0)} of ${limitOf(value, show)}`
 
 function tierSections(name: string, usage: Usage): Section[] {
   const {reserved_memory = 0, reserved_storage = 0} = usage
@@ -40,14 +43,19 @@ function tierSections(name: string, usage: Usage): Section[] {
     ['Stream Requires Max Bytes Set', limits.max_bytes_required === true],
     ['Consumer Maximum Ack Pending', limitOf(limits.max_ack_pending, number)],
   ]
+
   const resources: Row[] = [
     ['Memory', `${ofLimit(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`],
     ['Memory Per Stream', limitOf(limits.memory_max_stream_bytes, bytes)],
-    ['Storage', `${ofLimit(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`],
+    [
+      'Storage',
+      `${ofLimit(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
+    ],
     ['Storage Per Stream', limitOf(limits.storage_max_stream_bytes, bytes)],
     ['Streams', ofLimit(usage.streams, limits.max_streams, number)],
     ['Consumers', limitOf(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`)],
   ]
+
   return [
     {title: `Tier: ${name}`, indent: 2, rows: []},
     {title: 'Configuration Requirements', indent: 6, rows: requirements},
@@ -61,10 +69,16 @@ export function accountWarnings(info: AccountInfo): string[] {
   return list.flatMap(([name, usage]) => {
     const limits = usage.limits ?? {}
     const pairs = [
-      ['storage', greatest(usage.storage ?? 0, usage.reserved_storage ?? 0), limits.max_storage, bytes],
+      [
+        'storage',
+        greatest(usage.storage ?? 0, usage.reserved_storage ?? 0),
+        limits.max_storage,
+        bytes,
+      ],
       ['memory', greatest(usage.memory ?? 0, usage.reserved_memory ?? 0), limits.max_memory, bytes],
       ['streams', usage.streams ?? 0, limits.max_streams, number],
     ] as const
+
     return pairs.flatMap(([what, used, limit, show]) => {
       if (!limit || !isNearLimit(used, limit)) return []
       const where = name ? ` in tier ${name}` : ''
@@ -78,12 +92,18 @@ type Identity = Awaited<ReturnType<typeof identify>>
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
 export async function identify(nc: NatsConnection) {
   const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
-  const isSystem = account === '$SYS' || name === '$SYS' || name === 'SYS' || (!permissions && (await servesSystem(nc)))
+  const isSystem =
+    account === '$SYS' ||
+    name === '$SYS' ||
+    name === 'SYS' ||
+    (!permissions && (await servesSystem(nc)))
+
   const started = performance.now()
   await nc.flush()
   const rtt = Math.round((performance.now() - started) * 1e6)
   const info = nc.info!
   const security = getSecurity(nc)
+
   return {
     user: user ?? '',
     account: account ? `${name ?? account} (${account})` : '',
@@ -123,6 +143,7 @@ export function identitySections(identity: Identity): Section[] {
         ['TLS Verified', `issuer ${security.issuer}`],
       ]
     : [['TLS Connection', 'no']]
+
   const rows: Row[] = [
     ['User', identity.user],
     ['Account', identity.account],
@@ -145,7 +166,10 @@ export function identitySections(identity: Identity): Section[] {
 }
 
 function permissionSections({publish, subscribe, responses}: Permissions): Section[] {
-  const subjects = (title: string, permissions: SubjectPermissions | null | undefined): Section => ({
+  const subjects = (
+    title: string,
+    permissions: SubjectPermissions | null | undefined,
+  ): Section => ({
     title,
     indent: 2,
     rows: [
@@ -153,6 +177,7 @@ function permissionSections({publish, subscribe, responses}: Permissions): Secti
       ['Deny', listed(permissions?.deny)],
     ],
   })
+
   const answers: Section = {
     title: 'Responses',
     indent: 2,
@@ -161,9 +186,11 @@ function permissionSections({publish, subscribe, responses}: Permissions): Secti
       ['Maximum Time', responses?.ttl ? goDuration(responses.ttl / 1e6) : undefined],
     ],
   }
+
   const sections = [subjects('Publish', publish), subjects('Subscribe', subscribe), answers]
   const given = sections.filter(({rows}) => rows.some((row) => row?.[1] !== undefined))
   return given.length > 0 ? [{title: 'Connection Permissions', rows: []}, ...given] : []
 }
 
-const listed = (subjects: string[] | null | undefined) => (subjects?.length ? subjects.toSorted() : undefined)
+const listed = (subjects: string[] | null | undefined) =>
+  subjects?.length ? subjects.toSorted() : undefined

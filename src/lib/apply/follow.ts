@@ -17,8 +17,8 @@ import {readManifests, type Wanted} from './read/read.ts'
 import {renderChange} from './report/render.ts'
 
 /**
- * How often to look for changed files. File system events are not used, because they do not reach a container that
- * shares a folder with its host.
+ * How often to look for changed files. File system events are not used, because they do not reach a
+ * container that shares a folder with its host.
  */
 const INTERVAL_MS = 300
 
@@ -55,14 +55,17 @@ export class FollowedFiles {
   async read(): Promise<void> {
     const {context, notice, size} = this.options
     if (this.paths.includes('-')) throw new UsageError('--apply: name a file or folder, not stdin')
+
     const files = this.files().map(stamp)
     this.values.clear()
+
     const opened = (file: string) => this.values.set(file, stamp(file))
     try {
       this.wanted = await readManifests(this.paths, {env: process.env, context, notice, opened})
     } finally {
       this.known = [...files, ...this.values.values()].join('\n')
     }
+
     if (size !== undefined) checkReplicas(this.wanted, size)
   }
 
@@ -72,27 +75,41 @@ export class FollowedFiles {
    * @param show receives a line for each change
    * @throws CliError (9) if a change fails
    */
-  async apply({url, settings, interrupt: signal}: Target, show: (line: string) => void): Promise<void> {
+  async apply(
+    {url, settings, interrupt: signal}: Target,
+    show: (line: string) => void,
+  ): Promise<void> {
     const {warn} = this.options
     const interrupt = AbortSignal.any([this.ended.signal, ...(signal ? [signal] : [])])
     const connection = await openConnection(settings, {warn, lost() {}})
+
     try {
       const api = createApi(connection, settings)
       const planned = await planChanges(api, this.wanted, {warn})
       for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
+
       const withheld = deletions(planned)
-      if (withheld.size > 0)
-        warn(`WARNING: changes that delete data are not applied. To apply them: ${this.command(url)}`)
+      if (withheld.size > 0) {
+        warn(
+          `WARNING: changes that delete data are not applied. To apply them: ${this.command(url)}`,
+        )
+      }
+
       const applied = planned.filter((change) => !withheld.has(change))
       const announcement = Announcement.withoutLoss(applied.filter(({forbidden}) => !forbidden))
       const outcomes = await applyChanges(api, applied, {announcement, interrupt, report() {}})
       if (interrupt.aborted) return
+
       const failed = outcomes.filter(({status, change}) => status !== 'done' && !change.forbidden)
       for (const {change, error} of failed) warn(`${formatAssetTitle(change)}: ${error}`)
-      if (failed.length > 0)
-        throw new CliError(`${number(failed.length)} of ${counted(planned.length, 'change')} not applied`, {
-          exitCode: ExitCode.Partial,
-        })
+      if (failed.length > 0) {
+        throw new CliError(
+          `${number(failed.length)} of ${counted(planned.length, 'change')} not applied`,
+          {
+            exitCode: ExitCode.Partial,
+          },
+        )
+      }
     } finally {
       await closeConnection(connection)
     }
@@ -115,6 +132,7 @@ export class FollowedFiles {
     while (await hasPassed(INTERVAL_MS, signal)) {
       const before = latest
       latest = this.state()
+
       // While files are being written, their state differs each time.
       if (latest === this.known || latest !== before) continue
       try {
@@ -161,13 +179,15 @@ function stamp(file: string): string {
 }
 
 /**
- * Finds changes that delete messages or positions of consumers, and the keys that would be set again after such a
- * change of their bucket.
+ * Finds changes that delete messages or positions of consumers, and the keys that would be set
+ * again after such a change of their bucket.
  */
 function deletions(changes: Change[]): Set<Change> {
   const lossy = changes.filter((change) => !change.forbidden && isLoss(change))
   const kept = new Set(lossy.filter(isStreamChange).map(({stream}) => stream))
-  const keys = changes.filter(({kind, stream, action}) => kind === 'key' && action === 'recreate' && kept.has(stream))
+  const keys = changes.filter(
+    ({kind, stream, action}) => kind === 'key' && action === 'recreate' && kept.has(stream),
+  )
   return new Set([...lossy, ...keys])
 }
 
@@ -175,9 +195,10 @@ function deletions(changes: Change[]): Set<Change> {
 function checkReplicas(wanted: Wanted, size: number): void {
   for (const [stream, {config}] of wanted) {
     const replicas = Number(config?.num_replicas ?? 1)
-    if (replicas > size)
+    if (replicas > size) {
       throw new UsageError(
         `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start as many servers with --cluster ${replicas}`,
       )
+    }
   }
 }

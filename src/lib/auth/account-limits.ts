@@ -24,7 +24,10 @@ const JETSTREAM = {
 } as const satisfies {[flag: string]: keyof JetStreamLimits}
 
 export const accountFlags = {
-  bearer: Flags.boolean({allowNo: true, summary: 'Allow bearer users, who authenticate with only their JWT'}),
+  bearer: Flags.boolean({
+    allowNo: true,
+    summary: 'Allow bearer users, who authenticate with only their JWT',
+  }),
   connections: count({summary: 'Maximum connections'}),
   subscriptions: count({summary: 'Maximum subscriptions'}),
   payload: size({summary: 'Maximum message size'}),
@@ -33,22 +36,33 @@ export const accountFlags = {
   exports: count({summary: 'Maximum exports'}),
   expiry: duration({summary: 'Account lifetime; 0 never expires'}),
   tags: tagFlag('Tag of the account'),
-  jetstream: Flags.boolean({allowNo: true, summary: 'Enable JetStream, unlimited unless a limit is set'}),
+  jetstream: Flags.boolean({
+    allowNo: true,
+    summary: 'Enable JetStream, unlimited unless a limit is set',
+  }),
   'js-disk': size({summary: 'Maximum file storage'}),
   'js-memory': size({summary: 'Maximum memory storage'}),
   'js-streams': count({summary: 'Maximum streams', meaning: 'no limit, as is 0'}),
   'js-consumers': count({summary: 'Maximum consumers of a stream', meaning: 'no limit, as is 0'}),
-  'js-max-pending': count({summary: 'Maximum unacknowledged messages of a consumer', helpValue: 'MESSAGES'}),
+  'js-max-pending': count({
+    summary: 'Maximum unacknowledged messages of a consumer',
+    helpValue: 'MESSAGES',
+  }),
   'js-disk-stream': size({summary: 'Maximum size of a file stream'}),
   'js-memory-stream': size({summary: 'Maximum size of a memory stream'}),
-  'js-stream-size-required': Flags.boolean({allowNo: true, summary: 'Require a size limit for streams'}),
+  'js-stream-size-required': Flags.boolean({
+    allowNo: true,
+    summary: 'Require a size limit for streams',
+  }),
   'js-cluster-traffic': Flags.string({
     options: ['owner', 'system'],
     summary: 'Account that carries the traffic between replicas',
   }),
 }
 
-export const accountContradictions = [{'no-jetstream': Object.keys(JETSTREAM) as (keyof typeof JETSTREAM)[]}]
+export const accountContradictions = [
+  {'no-jetstream': Object.keys(JETSTREAM) as (keyof typeof JETSTREAM)[]},
+]
 
 export const UNLIMITED: AccountLimits = {
   subs: -1,
@@ -61,30 +75,47 @@ export const UNLIMITED: AccountLimits = {
   leaf: -1,
   disallow_bearer: true,
 }
-const JETSTREAM_UNLIMITED = {mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1, max_ack_pending: -1}
+const JETSTREAM_UNLIMITED = {
+  mem_storage: -1,
+  disk_storage: -1,
+  streams: -1,
+  consumer: -1,
+  max_ack_pending: -1,
+}
 
 /** Changes the settings whose flags are given. */
-export function applyAccountFlags(claims: Claims<AccountClaims>, flags: Given<typeof accountFlags>): void {
+export function applyAccountFlags(
+  claims: Claims<AccountClaims>,
+  flags: Given<typeof accountFlags>,
+): void {
   const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
   const {bearer, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
   const {nats} = claims
   const limits = {...nats.limits, ...given({subs, payload, imports, exports, conn, leaf})}
   if (bearer !== undefined) limits.disallow_bearer = !bearer
   const values = flags as Interfaces.OutputFlags<never>
-  const storage = given(Object.fromEntries(Object.entries(JETSTREAM).map(([flag, field]) => [field, values[flag]])))
+  const storage = given(
+    Object.fromEntries(Object.entries(JETSTREAM).map(([flag, field]) => [field, values[flag]])),
+  )
+
   const isLimited = Object.keys(storage).length > 0
-  if (jetstream === false)
-    for (const field of [...Object.values(JETSTREAM), 'tiered_limits'] as const) delete limits[field]
-  else if (isLimited && limits.tiered_limits)
+  if (jetstream === false) {
+    for (const field of [...Object.values(JETSTREAM), 'tiered_limits'] as const) {
+      delete limits[field]
+    }
+  } else if (isLimited && limits.tiered_limits) {
     throw new UsageError(
       'the account has limits for each number of replicas, which --js-… cannot change',
       'use nsc, or --no-jetstream first',
     )
-  else if ((jetstream || isLimited) && !limits.tiered_limits)
+  } else if ((jetstream || isLimited) && !limits.tiered_limits) {
     Object.assign(limits, hasJetStream(limits) ? {} : JETSTREAM_UNLIMITED, storage)
+  }
+
   nats.limits = limits
   if (traffic !== undefined) nats.cluster_traffic = traffic
   if (tags) Object.assign(nats, withTags(nats.tags, tags))
+
   if (expiry === 0) delete claims.exp
   else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
 }
@@ -93,27 +124,41 @@ const given = (values: {[field: string]: unknown}) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined))
 
 /**
- * Refuses imports and exports beyond the limits of the account, as servers do. An account that already exceeds a limit
- * can still be changed, but not exceed it further.
+ * Refuses imports and exports beyond the limits of the account, as servers do. An account that
+ * already exceeds a limit can still be changed, but not exceed it further.
  */
-export function checkNumbers(nats: AccountClaims, {name, claims}: {name: string; claims: Claims<AccountClaims>}): void {
+export function checkNumbers(
+  nats: AccountClaims,
+  {name, claims}: {name: string; claims: Claims<AccountClaims>},
+): void {
   for (const kind of ['imports', 'exports'] as const) {
     const excess = ({limits = {}, [kind]: all = []}: AccountClaims) =>
       limits[kind] === -1 ? 0 : all.length - Number(limits[kind] ?? 0)
-    if (excess(nats) > Math.max(excess(claims.nats), 0))
+    if (excess(nats) > Math.max(excess(claims.nats), 0)) {
       throw new UsageError(
         `account ${name} would have ${number(nats[kind]!.length)} ${kind}, but its limit is ${number(nats.limits?.[kind] ?? 0)}`,
         `remove some, or set a higher limit: nats auth account edit ${name} --${kind} N`,
       )
+    }
   }
+
   const {limits = {}, exports = []} = nats
   const before = (claims.nats.exports ?? []).map(({subject}) => subject)
-  const wild = exports.find(({subject}) => /(^|\.)[*>](\.|$)/.test(subject) && !before.includes(subject))
-  if (wild && limits.exports !== -1 && !limits.wildcards)
-    throw new UsageError(`account ${name} may not export subjects with wildcards, such as ${quote(wild.subject)}`)
+  const wild = exports.find(
+    ({subject}) => /(^|\.)[*>](\.|$)/.test(subject) && !before.includes(subject),
+  )
+  if (wild && limits.exports !== -1 && !limits.wildcards) {
+    throw new UsageError(
+      `account ${name} may not export subjects with wildcards, such as ${quote(wild.subject)}`,
+    )
+  }
 }
 
-export const hasJetStream = ({mem_storage, disk_storage, tiered_limits}: AccountLimits = {}): boolean =>
+export const hasJetStream = ({
+  mem_storage,
+  disk_storage,
+  tiered_limits,
+}: AccountLimits = {}): boolean =>
   Boolean(mem_storage || disk_storage || Object.keys(tiered_limits ?? {}).length)
 
 /** Servers read a missing limit as 0. */
@@ -134,14 +179,20 @@ export function limitSections({limits = {}, cluster_traffic}: AccountClaims): Se
     ],
   }
   if (!hasJetStream(limits)) return [general]
+
   const tiers = Object.entries(limits.tiered_limits ?? {}).map(([tier, own]) => ({
     title: `Account Limits for ${tier}`,
     own,
   }))
   const all = tiers.length > 0 ? tiers : [{title: 'Account Default Limits', own: limits}]
+
   return [
     general,
-    {title: 'JetStream Settings', indent: 2, rows: [['Cluster Traffic', cluster_traffic || 'system']]},
+    {
+      title: 'JetStream Settings',
+      indent: 2,
+      rows: [['Cluster Traffic', cluster_traffic || 'system']],
+    },
     ...all.map(({title, own}) => ({title, indent: 4, rows: jetStreamRows(own)})),
   ]
 }
@@ -156,8 +207,14 @@ function jetStreamRows(limits: JetStreamLimits): Row[] {
     ['Max Consumers Per Stream', orNone(limits.consumer)],
     ['Max Stream Size Required', limits.max_bytes_required ?? false],
     ['Max File Storage', shownLimit(limits.disk_storage, bytes)],
-    ['Max File Storage Stream Size', disk_max_stream_bytes ? orNone(disk_max_stream_bytes, bytes) : undefined],
+    [
+      'Max File Storage Stream Size',
+      disk_max_stream_bytes ? orNone(disk_max_stream_bytes, bytes) : undefined,
+    ],
     ['Max Memory Storage', shownLimit(limits.mem_storage, bytes)],
-    ['Max Memory Storage Stream Size', mem_max_stream_bytes ? orNone(mem_max_stream_bytes, bytes) : undefined],
+    [
+      'Max Memory Storage Stream Size',
+      mem_max_stream_bytes ? orNone(mem_max_stream_bytes, bytes) : undefined,
+    ],
   ]
 }

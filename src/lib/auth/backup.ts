@@ -11,7 +11,11 @@ import {extractKey, fromBase64, seal, unseal} from './nkeys.ts'
 import {storedOperator} from './render.ts'
 import type {Operator} from './store.ts'
 
-/** Creates a backup in the format of the Go client, with all seeds. @param key a curve key to encrypt it for */
+/**
+ * Creates a backup in the format of the Go client, with all seeds.
+ *
+ * @param key a curve key to encrypt it for
+ */
 export function createBackup(operator: Operator, key?: KeyPair): string {
   const text = toJson(storedOperator(operator, {secrets: true}))
   return key ? Buffer.from(seal(Buffer.from(text), key, key)).toString('base64') : text
@@ -24,23 +28,39 @@ export const MAX_BACKUP_SIZE = 256 * 2 ** 20
 export const isEncrypted = (bytes: Uint8Array, file: string): boolean =>
   decodeText(bytes, file).trimStart().startsWith('eGt2')
 
-/** Reads and checks a backup. @param file its name in errors */
+/**
+ * Reads and checks a backup.
+ *
+ * @param file its name in errors
+ */
 export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): WholeOperator {
   const read = decodeText(bytes, file)
   const isSealed = isEncrypted(bytes, file)
-  if (isSealed && !key)
-    throw new CliError(`${file} is encrypted`, {hint: 'give the curve key it was encrypted for: --key FILE'})
+  if (isSealed && !key) {
+    throw new CliError(`${file} is encrypted`, {
+      hint: 'give the curve key it was encrypted for: --key FILE',
+    })
+  }
+
   const text = isSealed ? decodeText(unseal(fromBase64(bytes), key!, key!), file) : read
   const keys: KeyPair[] = []
+
   /** Checks an operator, account or user, and collects its keys. */
   const check = (entity: unknown, type: Type): {name: string; jwt: string; entity: Json} => {
-    if (!isObject(entity) || typeof entity.name !== 'string' || typeof entity.token !== 'string')
+    if (!isObject(entity) || typeof entity.name !== 'string' || typeof entity.token !== 'string') {
       throw new CliError(`${file} is not a backup of an operator`)
+    }
+
     const {name, token, key, signingKeys} = entity
-    for (const seed of [key, ...list(signingKeys)])
-      if (isObject(seed)) keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
+    for (const seed of [key, ...list(signingKeys)]) {
+      if (isObject(seed)) {
+        keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
+      }
+    }
+
     return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
   }
+
   const {name, jwt, entity: operator} = check(parseDocument(file, text), 'operator')
   const accounts = list(operator.accounts).map((stored) => {
     const {name, jwt, entity: account} = check(stored, 'account')

@@ -31,8 +31,8 @@ import {
 export const SYSTEM = 'SYSTEM'
 
 /**
- * Changes the store under a lock. `work` must be synchronous, and read the files that it changes, because another
- * process may have changed them before.
+ * Changes the store under a lock. `work` must be synchronous, and read the files that it changes,
+ * because another process may have changed them before.
  */
 export async function changing<T>(work: () => T): Promise<T> {
   try {
@@ -57,7 +57,8 @@ export function refuseTaken(file: string, type: Type, name: string): void {
 /**
  * Changes, signs and saves claims. Unchanged claims need no key and are not written.
  *
- * @param options.isAccepted whether servers accept the saved JWT; otherwise it is always signed again
+ * @param options.isAccepted whether servers accept the saved JWT; otherwise it is always signed
+ *   again
  * @param options.keys new keys to save; `change` can add some
  */
 export function resigned<C>(
@@ -69,9 +70,11 @@ export function resigned<C>(
   const claims = structuredClone(saved.claims)
   change(claims)
   if (isAccepted && isDeepStrictEqual(claims, saved.claims)) return saved
+
   // Earlier releases kept the case of tags, but servers only find them in lower case.
   Object.assign(claims.nats, withTags(claims.nats.tags))
   const jwt = sign(claims)
+
   // First the keys: if saving one fails, the JWT must not trust a key whose seed is lost.
   for (const key of keys) saveKey(key)
   writeOwnFile(saved.file, jwt)
@@ -82,13 +85,17 @@ type Signed = {name: string; jwt: string}
 
 export type WholeOperator = Signed & {accounts: (Signed & {users: Signed[]})[]; keys: KeyPair[]}
 
-/** Saves a new operator. Its own JWT is written last, so that other processes never see an incomplete operator. */
+/**
+ * Saves a new operator. Its own JWT is written last, so that other processes never see an
+ * incomplete operator.
+ */
 export async function addOperator({name, jwt, accounts, keys}: WholeOperator): Promise<Operator> {
   checkName(name, 'operator')
   for (const account of accounts) {
     checkName(account.name, 'account')
     for (const user of account.users) checkName(user.name, 'user')
   }
+
   const file = operatorFile(name)
   return changing(() => {
     refuseTaken(file, 'operator', name)
@@ -96,8 +103,11 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
     for (const account of accounts) {
       const folder = accountFolder(name, account.name)
       writeOwnFile(join(folder, `${account.name}.jwt`), account.jwt)
-      for (const user of account.users) writeOwnFile(join(folder, 'users', `${user.name}.jwt`), user.jwt)
+      for (const user of account.users) {
+        writeOwnFile(join(folder, 'users', `${user.name}.jwt`), user.jwt)
+      }
     }
+
     const about = {managed: false, name, kind: 'operator', version: '1'}
     writeOwnFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
     writeOwnFile(file, jwt)
@@ -105,18 +115,42 @@ export async function addOperator({name, jwt, accounts, keys}: WholeOperator): P
   })
 }
 
-/** Creates an operator with a system account. @param keys its signing keys */
-export async function createOperator(name: string, nats: OperatorClaims & {tags?: string[]}, keys: KeyPair[] = []) {
-  const [key, system] = [newKey('operator'), newKey('account')]
-  const [sub, system_account] = [key.getPublicKey(), system.getPublicKey()]
+/**
+ * Creates an operator with a system account.
+ *
+ * @param keys its signing keys
+ */
+export async function createOperator(
+  name: string,
+  nats: OperatorClaims & {tags?: string[]},
+  keys: KeyPair[] = [],
+) {
+  const key = newKey('operator')
+  const system = newKey('account')
+  const sub = key.getPublicKey()
+  const system_account = system.getPublicKey()
   const jwt = signJwt({name, iss: '', sub, nats: {type: 'operator', ...nats, system_account}}, key)
-  const account = {name: SYSTEM, iss: '', sub: system_account, nats: {type: 'account' as const, limits: UNLIMITED}}
-  const accounts = [{name: SYSTEM, jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key), users: []}]
+
+  const account = {
+    name: SYSTEM,
+    iss: '',
+    sub: system_account,
+    nats: {type: 'account' as const, limits: UNLIMITED},
+  }
+
+  const accounts = [
+    {
+      name: SYSTEM,
+      jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key),
+      users: [],
+    },
+  ]
   return addOperator({name, jwt, accounts, keys: [key, system, ...keys]})
 }
 
 export async function addSystemAccount(operator: Operator): Promise<void> {
   if (operator.claims.nats.system_account) return
+
   // Fails before anything is changed if the identity key is not stored.
   signerAmong([operator.claims.sub], `operator ${operator.name}`)
   const {claims} =
@@ -127,7 +161,11 @@ export async function addSystemAccount(operator: Operator): Promise<void> {
   })
 }
 
-/** Changes an operator, which only its identity key can sign. @param keys new keys to save */
+/**
+ * Changes an operator, which only its identity key can sign.
+ *
+ * @param keys new keys to save
+ */
 export async function changeOperator(
   operator: Operator,
   change: (nats: Operator['claims']['nats']) => void,
@@ -144,7 +182,11 @@ export async function changeOperator(
   })
 }
 
-/** Creates an account. @param signer public key of the operator to sign with (default: the first with a stored seed) */
+/**
+ * Creates an account.
+ *
+ * @param signer public key of the operator to sign with (default: the first with a stored seed)
+ */
 export async function createAccount(
   operator: Operator,
   name: string,
@@ -153,16 +195,21 @@ export async function createAccount(
 ): Promise<Account> {
   checkName(name, 'account')
   const signers = listAccountSigners(operator)
-  if (signer !== undefined && !signers.includes(signer))
+  if (signer !== undefined && !signers.includes(signer)) {
     throw new UsageError(
       `${quote(signer)} is not a key that signs accounts of operator ${operator.name}`,
       `use ${signers.join(' or ')}`,
     )
+  }
+
   const file = accountFile(operator, name)
   const key = newKey('account')
   return changing(() => {
     refuseTaken(file, 'account', name)
-    const signing = signerAmong(signer === undefined ? signers : [signer], `operator ${operator.name}`)
+    const signing = signerAmong(
+      signer === undefined ? signers : [signer],
+      `operator ${operator.name}`,
+    )
     const nats = {type: 'account' as const, ...claims.nats}
     const keys = [key, ...addRequiredKey(operator, nats)]
     const jwt = signJwt({...claims, name, iss: '', sub: key.getPublicKey(), nats}, signing)
@@ -173,7 +220,8 @@ export async function createAccount(
 }
 
 /**
- * Changes an account. It is signed again even without changes if its operator no longer has the key that signed it.
+ * Changes an account. It is signed again even without changes if its operator no longer has the key
+ * that signed it.
  *
  * @param keys new keys to save
  */
@@ -186,9 +234,13 @@ export async function changeAccount(
   return changing(() => {
     const saved = readAccount(operator, account.name) ?? account
     const {iss} = saved.claims
+
     // Prefer the key that signed the account before.
-    const signers = listAccountSigners(operator).toSorted((a, b) => Number(b === iss) - Number(a === iss))
+    const signers = listAccountSigners(operator).toSorted(
+      (a, b) => Number(b === iss) - Number(a === iss),
+    )
     const added = [...keys]
+
     const changed = resigned(
       saved,
       (claims) => {
@@ -203,7 +255,11 @@ export async function changeAccount(
   })
 }
 
-/** Adds a signing key if the operator requires one. @returns the new keys to save */
+/**
+ * Adds a signing key if the operator requires one.
+ *
+ * @returns the new keys to save
+ */
 function addRequiredKey({claims}: Operator, nats: AccountClaims): KeyPair[] {
   if (!claims.nats.strict_signing_key_usage || nats.signing_keys?.length) return []
   const key = newKey('account')

@@ -46,20 +46,32 @@ export const CHECKS = {
  */
 export function checkStore(only: string | undefined, expiry: number) {
   const findings: Finding[] = []
-  const find = (check: keyof typeof CHECKS, severity: Severity, object: string, evidence: string, command?: string) =>
-    void findings.push({check, severity, object, evidence, command})
+  const find = (
+    check: keyof typeof CHECKS,
+    severity: Severity,
+    object: string,
+    evidence: string,
+    command?: string,
+  ) => void findings.push({check, severity, object, evidence, command})
+
   const onBroken = ({message}: Error) => find('damaged', 'critical', 'store', message)
   const checkMode = (object: string, file: string) => {
     if (isOpen(file)) find('readable', 'critical', object, file, `chmod 600 ${file}`)
   }
+
   const checkCommon = (object: string, {nbf = 0, exp, sub, nats}: Claims) => {
     const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
     if (tags.length > 0) find('tags', 'warning', object, tags.join(', '))
+
     const left = exp === undefined ? Infinity : Number(exp) * 1000 - Date.now()
     if (left <= 0) find('expired', 'critical', object, `expired ${duration(-left)} ago`)
     else if (left < expiry) find('expired', 'warning', object, `expires in ${duration(left)}`)
+
     const wait = Number(nbf) * 1000 - Date.now()
-    if (wait > 0) find('rejected', 'warning', object, `not valid yet: becomes valid in ${duration(wait)}`)
+    if (wait > 0) {
+      find('rejected', 'warning', object, `not valid yet: becomes valid in ${duration(wait)}`)
+    }
+
     if (hasKey(sub)) checkMode(object, keyFile(sub))
     else find('keys', 'warning', object, keyFile(sub))
   }
@@ -68,25 +80,45 @@ export function checkStore(only: string | undefined, expiry: number) {
   const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
   const users = accounts.flatMap((account) => listUsers(account, onBroken))
   for (const operator of all) checkCommon(`operator ${operator.name}`, operator.claims)
+
   for (const account of accounts) {
     const object = `account ${account.name}`
     checkCommon(object, account.claims)
     if (!isTrusted(account)) find('signers', 'critical', object, `signed by ${account.claims.iss}`)
     for (const evidence of rejectedSettings(account)) find('rejected', 'critical', object, evidence)
-    for (const evidence of lostImports(account, accounts)) find('imports', 'critical', object, evidence)
+    for (const evidence of lostImports(account, accounts)) {
+      find('imports', 'critical', object, evidence)
+    }
   }
+
   for (const user of users) {
     const object = `user ${user.name} of ${user.account.name}`
     checkCommon(object, user.claims)
-    if (!listUserSigners(user.account).includes(user.claims.iss))
+    if (!listUserSigners(user.account).includes(user.claims.iss)) {
       find('signers', 'critical', object, `signed by ${user.claims.iss}`)
-    if (isBearerRefused(user)) find('rejected', 'critical', object, 'its account does not allow bearer users')
-    if (isRevoked(user))
-      find('revoked', 'warning', object, 'create new ones: nats auth user edit, then nats auth user credential')
+    }
+
+    if (isBearerRefused(user)) {
+      find('rejected', 'critical', object, 'its account does not allow bearer users')
+    }
+
+    if (isRevoked(user)) {
+      find(
+        'revoked',
+        'warning',
+        object,
+        'create new ones: nats auth user edit, then nats auth user credential',
+      )
+    }
+
     const {pub, sub} = findUserRole(user)?.template ?? user.claims.nats
-    if (!restricts(pub) && !restricts(sub)) find('permissions', 'warning', object, 'no permissions set')
+    if (!restricts(pub) && !restricts(sub)) {
+      find('permissions', 'warning', object, 'no permissions set')
+    }
+
     checkMode(object, credsFile(user.account.operator.name, user.account.name, user.name))
   }
+
   return {findings, counts: {operators: all.length, accounts: accounts.length, users: users.length}}
 }
 
@@ -96,13 +128,18 @@ function isOpen(file: string): boolean {
   return !isWindows && (mode & 0o077) !== 0
 }
 
-/** Describes settings that servers reject: too many imports or exports, and invalid local subjects. */
+/**
+ * Describes settings that servers reject: too many imports or exports, and invalid local subjects.
+ */
 function rejectedSettings({name, claims}: Account): string[] {
   const empty = {...claims, nats: {type: 'account' as const}}
   const checks = [
     () => checkNumbers(claims.nats, {name, claims: empty}),
-    ...(claims.nats.imports ?? []).map((item) => () => checkRenaming(item.subject, localSubject(item))),
+    ...(claims.nats.imports ?? []).map(
+      (item) => () => checkRenaming(item.subject, localSubject(item)),
+    ),
   ]
+
   return checks.flatMap((check) => {
     try {
       check()
@@ -113,21 +150,36 @@ function rejectedSettings({name, claims}: Account): string[] {
   })
 }
 
-/** Describes imports that the exporting account does not export to this account. Skips accounts that are not stored. */
+/**
+ * Describes imports that the exporting account does not export to this account. Skips accounts that
+ * are not stored.
+ */
 function lostImports({claims}: Account, accounts: Account[]): string[] {
   return (claims.nats.imports ?? []).flatMap((imported) => {
     const source = accounts.find((account) => account.claims.sub === imported.account)
     if (!source) return []
+
     const exported = source.claims.nats.exports?.find(
       ({type, subject}) => type === imported.type && covers(subject, imported.subject),
     )
-    if (!exported) return [`${localSubject(imported)}: account ${source.name} does not export ${imported.subject}`]
-    const isAllowed = !exported.token_req || (imported.token && isActivation(imported.token, source))
-    return isAllowed ? [] : [`${localSubject(imported)}: account ${source.name} does not accept the activation token`]
+    if (!exported) {
+      return [
+        `${localSubject(imported)}: account ${source.name} does not export ${imported.subject}`,
+      ]
+    }
+
+    const isAllowed =
+      !exported.token_req || (imported.token && isActivation(imported.token, source))
+    return isAllowed
+      ? []
+      : [`${localSubject(imported)}: account ${source.name} does not accept the activation token`]
   })
 }
 
-/** Whether an activation token is valid now, and the exporting account still has the key that signed it. */
+/**
+ * Whether an activation token is valid now, and the exporting account still has the key that signed
+ * it.
+ */
 function isActivation(token: string, source: Account): boolean {
   try {
     const {claims} = readJwt(token, 'activation token', 'activation')

@@ -47,7 +47,11 @@ export type AccountClaims = {
 /** -1 means unlimited. JetStream is disabled if no storage limit is set. */
 export type AccountLimits = JetStreamLimits & {
   [limit in 'subs' | 'data' | 'payload' | 'imports' | 'exports' | 'conn' | 'leaf']?: Integer
-} & {wildcards?: boolean; disallow_bearer?: boolean; tiered_limits?: {[tier: string]: JetStreamLimits}}
+} & {
+  wildcards?: boolean
+  disallow_bearer?: boolean
+  tiered_limits?: {[tier: string]: JetStreamLimits}
+}
 
 export type JetStreamLimits = {
   mem_storage?: Integer
@@ -60,7 +64,9 @@ export type JetStreamLimits = {
   max_bytes_required?: boolean
 }
 
-/** The time until which issued JWTs are revoked, by public key of the user, or `*` for all users. */
+/**
+ * The time until which issued JWTs are revoked, by public key of the user, or `*` for all users.
+ */
 export type Revocations = {[key: string]: Seconds}
 
 export type Mapping = {subject: string; weight?: number; cluster?: string}
@@ -95,7 +101,13 @@ export type Import = {
 }
 
 /** A signing key that determines the permissions and limits of its users. */
-export type Role = {kind: 'user_scope'; key: string; role: string; description?: string; template: UserLimits}
+export type Role = {
+  kind: 'user_scope'
+  key: string
+  role: string
+  description?: string
+  template: UserLimits
+}
 
 export type UserLimits = {
   pub?: Rules

@@ -20,19 +20,32 @@ type Signer = {operator?: string; account?: string; role?: string}
 /** Searches the store for the key that signed a JWT. */
 function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signer: Signer} {
   for (const operator of operators(ignoreBroken)) {
-    if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss))
+    if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss)) {
       return {signer: {operator: operator.name}}
-    const account = listAccounts(operator, ignoreBroken).find(({claims}) => claims.sub === (nats.issuer_account ?? iss))
+    }
+
+    const account = listAccounts(operator, ignoreBroken).find(
+      ({claims}) => claims.sub === (nats.issuer_account ?? iss),
+    )
     const role = account && listRoles(account).find(({key}) => key === iss)
-    if (account) return {account, role, signer: {operator: operator.name, account: account.name, role: role?.role}}
+    if (account) {
+      return {
+        account,
+        role,
+        signer: {operator: operator.name, account: account.name, role: role?.role},
+      }
+    }
   }
   return {signer: {}}
 }
 
 function validity({nbf, exp}: Claims): string {
   const until = (seconds: unknown) => Number(seconds) * 1000 - Date.now()
-  if (nbf !== undefined && until(nbf) > 0) return `from ${shownTime(nbf)} on, in ${duration(until(nbf))}`
+  if (nbf !== undefined && until(nbf) > 0) {
+    return `from ${shownTime(nbf)} on, in ${duration(until(nbf))}`
+  }
   if (exp === undefined) return 'always'
+
   const left = until(exp)
   return left > 0
     ? `until ${shownTime(exp)}, for ${duration(left)}`
@@ -59,18 +72,32 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     signer.account && `account ${signer.account}`,
     signer.operator && `operator ${signer.operator}`,
   ]
-  const isRemoved = nats.type === 'user' && account !== undefined && !listUserSigners(account).includes(iss)
+
+  const isRemoved =
+    nats.type === 'user' && account !== undefined && !listUserSigners(account).includes(iss)
   const signedBy = isRemoved
     ? `a key that account ${account.name} no longer has: servers reject it`
     : names.filter(Boolean).join(' of ') || 'an unknown key'
+
   const about: Row[] = [
     ['Signed by', [iss, signedBy]],
     ['Issued', shownTime(iat)],
     ['Valid', validity(claims)],
   ]
+
   const valid = isCurrent(claims)
-  const result = {type: nats.type, name, public_key: sub, signed_by: {public_key: iss, ...signer}, valid, claims}
-  if (nats.type === 'account') return {text: renderAccountClaims(name, claims as Claims<AccountClaims>, about), result}
+  const result = {
+    type: nats.type,
+    name,
+    public_key: sub,
+    signed_by: {public_key: iss, ...signer},
+    valid,
+    claims,
+  }
+  if (nats.type === 'account') {
+    return {text: renderAccountClaims(name, claims as Claims<AccountClaims>, about), result}
+  }
+
   const headline = `${nats.type[0]!.toUpperCase()}${nats.type.slice(1)} ${name} (${sub})`
   if (nats.type !== 'user') {
     const {operator_service_urls: urls, signing_keys: keys} = nats as OperatorClaims
@@ -87,10 +114,16 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     ['Tags', nats.tags],
     ['Bearer Token', permissions.bearer_token ?? false],
   ]
+
   const sections: Section[] =
     role || !isScoped(user)
       ? permissionSections(permissions)
-      : [{title: 'Permissions', rows: [['Role', 'the account sets the permissions, and is not stored here']]}]
+      : [
+          {
+            title: 'Permissions',
+            rows: [['Role', 'the account sets the permissions, and is not stored here']],
+          },
+        ]
   return {
     text: renderRecord(headline, [{rows}, ...sections]),
     result: {...result, valid: valid && !revoked && !isRemoved, revoked, permissions},

@@ -14,11 +14,16 @@ import type {Account} from './store.ts'
 const MAX_INFO_BYTES = 8192
 
 export const exportFlags = {
-  description: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: 'Description of the export'}),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: 'Description of the export',
+  }),
   url: Flags.string({...mayBeEmpty, helpValue: 'URL', summary: 'Web page with more information'}),
   'token-position': count({
     helpValue: 'N',
-    summary: "Position of the token with the importing account's public key: 2 for the second; 0 for none",
+    summary:
+      "Position of the token with the importing account's public key: 2 for the second; 0 for none",
   }),
   advertise: Flags.boolean({allowNo: true, summary: 'Advertise the export to other accounts'}),
   activation: Flags.boolean({allowNo: true, summary: 'Require an activation token to import it'}),
@@ -28,11 +33,18 @@ export const exportFlags = {
 export function applyExportFlags(exported: Export, flags: Given<typeof exportFlags>): void {
   const {description, url, 'token-position': position, advertise, activation} = flags
   if (url) checkWebUrl('--url', url)
-  for (const [flag, text = ''] of Object.entries({description, url}))
-    if (Buffer.byteLength(text) > MAX_INFO_BYTES)
+  for (const [flag, text = ''] of Object.entries({description, url})) {
+    if (Buffer.byteLength(text) > MAX_INFO_BYTES) {
       throw new UsageError(`--${flag}: the text is too long; the maximum is 8 KiB`)
-  if (position && exported.subject.split('.')[position - 1] !== '*')
-    throw new UsageError(`--token-position: there is no * at token ${position} of ${quote(exported.subject)}`)
+    }
+  }
+
+  if (position && exported.subject.split('.')[position - 1] !== '*') {
+    throw new UsageError(
+      `--token-position: there is no * at token ${position} of ${quote(exported.subject)}`,
+    )
+  }
+
   if (description !== undefined) exported.description = description || undefined
   if (url !== undefined) exported.info_url = url || undefined
   if (position !== undefined) exported.account_token_position = position || undefined
@@ -43,12 +55,18 @@ export function applyExportFlags(exported: Export, flags: Given<typeof exportFla
 /** Adds an export. It must not overlap with another export of the same type. */
 export function withExport(exports: Export[] = [], added: Export): Export[] {
   checkSubject(added.subject, 'SUBJECT', {wildcards: true})
-  const other = exports.find(({type, subject}) => type === added.type && overlap(subject, added.subject))
+  const other = exports.find(
+    ({type, subject}) => type === added.type && overlap(subject, added.subject),
+  )
   if (!other) return [...exports, added]
-  throw new CliError(`the ${other.type} ${quote(other.subject)} is exported already, as ${quote(other.name ?? '')}`, {
-    exitCode: ExitCode.Conflict,
-    hint: `${quote(added.subject)} overlaps with it`,
-  })
+
+  throw new CliError(
+    `the ${other.type} ${quote(other.subject)} is exported already, as ${quote(other.name ?? '')}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: `${quote(added.subject)} overlaps with it`,
+    },
+  )
 }
 
 /** The subject of an export or import in its own account. */
@@ -74,7 +92,11 @@ export const findShared = <K extends keyof Shared>(
     label: (item) => `${item.name} (${localSubject(item)})`,
   })
 
-export const removeShared = (account: Account, kind: keyof Shared, wanted: string): Promise<Account> =>
+export const removeShared = (
+  account: Account,
+  kind: keyof Shared,
+  wanted: string,
+): Promise<Account> =>
   changeAccount(account, ({nats}) => {
     const removed = findShared(nats, kind, wanted)
     Object.assign(nats, {[kind]: nats[kind]?.filter((other) => other !== removed)})
@@ -83,7 +105,9 @@ export const removeShared = (account: Account, kind: keyof Shared, wanted: strin
 export const kindName = (kind: string): string => (kind === 'service' ? 'Service' : 'Stream')
 
 export function renderExport(exported: Export): string {
-  const revoked = Object.entries(exported.revocations ?? {}).map(([key, time]): Row => [key, shownTime(time)])
+  const revoked = Object.entries(exported.revocations ?? {}).map(
+    ([key, time]): Row => [key, shownTime(time)],
+  )
   const rows: Row[] = [
     ['Name', exported.name],
     ['Description', exported.description || undefined],
@@ -100,7 +124,10 @@ export function renderExport(exported: Export): string {
   ])
 }
 
-/** The exports that let another account read and write the keys of a bucket: services with any number of replies. */
+/**
+ * The exports that let another account read and write the keys of a bucket: services with any
+ * number of replies.
+ */
 export function exportsOfBucket(bucket: string): Export[] {
   const stream = `KV_${bucket}`
   const requests = [
@@ -114,6 +141,7 @@ export function exportsOfBucket(bucket: string): Export[] {
     `CONSUMER.MSG.NEXT.${stream}.>`,
     `CONSUMER.DELETE.${stream}.>`,
   ]
+
   return [...requests.map((request) => `$JS.API.${request}`), `$KV.${bucket}.>`].map((subject) => ({
     name: `KV ${bucket}: ${subject}`,
     subject,

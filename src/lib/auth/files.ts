@@ -20,10 +20,14 @@ export function shownFile(file: string): string {
 }
 
 /** Reads a file, or stdin for `-`. */
-export const readInput = (file: string, signal?: AbortSignal, maxSize = MAX_SIZE): Promise<Buffer> =>
-  readInputBytes(file, {name: shownFile(file), maxSize, signal})
+export const readInput = (
+  file: string,
+  signal?: AbortSignal,
+  maxSize = MAX_SIZE,
+): Promise<Buffer> => readInputBytes(file, {name: shownFile(file), maxSize, signal})
 
-export const readText = (file: string, signal?: AbortSignal) => readInputText(file, {name: shownFile(file), signal})
+export const readText = (file: string, signal?: AbortSignal) =>
+  readInputText(file, {name: shownFile(file), signal})
 
 export const readKey = async (file: string, signal?: AbortSignal): Promise<KeyPair> =>
   extractKey(await readText(file, signal), shownFile(file))
@@ -35,7 +39,10 @@ export const readPublicKey = async (keyOrFile: string): Promise<KeyPair> =>
 /** Refuses to replace a file, which may be the only copy of a key, without --force. */
 export function refuseExisting(file: string, force = false): void {
   if (force || streamAt(file) !== undefined || !existsSync(file)) return
-  throw new CliError(`${quote(file)} exists`, {exitCode: ExitCode.Conflict, hint: '--force replaces it'})
+  throw new CliError(`${quote(file)} exists`, {
+    exitCode: ExitCode.Conflict,
+    hint: '--force replaces it',
+  })
 }
 
 /** Writes a private file (0600). */
@@ -44,14 +51,23 @@ export function writeNew(file: string, data: string | Uint8Array, force?: boolea
   writeOwnFile(file, data)
 }
 
-/** Writes the credentials file of a user. @param jwt to use instead of the stored one */
-export function writeCredentials(file: string, user: User, {jwt = user.jwt, force}: {jwt?: string; force?: boolean}) {
+/**
+ * Writes the credentials file of a user.
+ *
+ * @param jwt to use instead of the stored one
+ */
+export function writeCredentials(
+  file: string,
+  user: User,
+  {jwt = user.jwt, force}: {jwt?: string; force?: boolean},
+) {
   const key = findKey(user.claims.sub)
-  if (!key)
+  if (!key) {
     throw new NotFoundError(
       `the seed of user ${user.name} is not in the store`,
       `credentials need it: save it in ${keyFile(user.claims.sub)}`,
     )
+  }
   writeNew(file, credentials(jwt, key), force)
 }
 

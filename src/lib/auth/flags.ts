@@ -7,7 +7,11 @@ export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead o
 
 export const sealFlags = {
   output: text('FILE', 'Write to this file instead of stdout'),
-  b64: Flags.boolean({allowNo: true, default: true, summary: 'Encrypted data is base64; --no-b64 for bytes'}),
+  b64: Flags.boolean({
+    allowNo: true,
+    default: true,
+    summary: 'Encrypted data is base64; --no-b64 for bytes',
+  }),
   force: override('Replace an existing --output file'),
 }
 
@@ -17,7 +21,11 @@ export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyIsN
 export const cleanTag = (tag: string): string => tag.trim().toLowerCase()
 const clean = (tags: string[]) => [...new Set(tags.map(cleanTag).filter(Boolean))]
 
-export function withTags(tags: string[] = [], added: string[] = [], removed: string[] = []): {tags?: string[]} {
+export function withTags(
+  tags: string[] = [],
+  added: string[] = [],
+  removed: string[] = [],
+): {tags?: string[]} {
   const gone = clean(removed)
   const kept = clean([...tags, ...added]).filter((tag) => !gone.includes(tag))
   return {tags: kept.length > 0 ? kept : undefined}
@@ -53,8 +61,12 @@ function parseUrl(text: string): URL | undefined {
 }
 
 export function checkWebUrl(flag: string, text: string): void {
-  if (!parseUrl(text)?.hostname)
-    throw new UsageError(`${flag}: ${maskUrls(text)} is not the URL of a web page`, 'give it as https://example.com')
+  if (!parseUrl(text)?.hostname) {
+    throw new UsageError(
+      `${flag}: ${maskUrls(text)} is not the URL of a web page`,
+      'give it as https://example.com',
+    )
+  }
 }
 
 function checkServerUrl(flag: string, text: string, schemes: string[]): void {
@@ -71,8 +83,15 @@ export function serviceUrl(flag: string, text: string): string {
   const url = text.trim().replace(/\/$/, '')
   checkServerUrl(flag, url, ['nats', 'tls', 'ws', 'wss'])
   const [, authority = ''] = url.split('://')
-  if (authority.includes('@'))
-    throw new UsageError(`${flag}: ${maskUrls(url)} has a login`, 'leave it out: the JWT of an operator is public')
-  if (authority.includes('/')) throw new UsageError(`${flag}: ${maskUrls(url)} has a path`, 'leave it out')
+  if (authority.includes('@')) {
+    throw new UsageError(
+      `${flag}: ${maskUrls(url)} has a login`,
+      'leave it out: the JWT of an operator is public',
+    )
+  }
+  if (authority.includes('/')) {
+    throw new UsageError(`${flag}: ${maskUrls(url)} has a path`, 'leave it out')
+  }
+
   return url
 }

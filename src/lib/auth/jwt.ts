@@ -27,31 +27,60 @@ const KEYS: {[type in Type]: {signer: string[]; subject: string}} = {
  * @param where the name of the text in errors
  * @param type the required type of JWT
  */
-export function readJwt<T>(text: string, where: string, type?: Type): {jwt: string; claims: Claims<T>} {
+export function readJwt<T>(
+  text: string,
+  where: string,
+  type?: Type,
+): {jwt: string; claims: Claims<T>} {
   const fail = (why: string) => new CliError(`${where}: ${why}`)
   const [jwt] = JWT.exec(text) ?? []
   if (jwt === undefined) throw fail('no JWT found')
   if (jwt.length > MAX_LENGTH) throw fail('the JWT is too large')
+
   const parts = jwt.split('.')
   if (parts.length !== 3) throw fail(`the JWT is incomplete: it has ${parts.length} of 3 parts`)
-  const [head, claims] = parts.slice(0, 2).map((part) => tryJson(Buffer.from(part, 'base64url').toString()))
+
+  const [head, claims] = parts
+    .slice(0, 2)
+    .map((part) => tryJson(Buffer.from(part, 'base64url').toString()))
   if (head === undefined || claims === undefined) throw fail('the JWT is damaged')
-  if (!isObject(head) || !isObject(claims) || !isObject(claims.nats)) throw fail('it is not a NATS JWT')
-  if (head.alg !== ALGORITHM && head.alg !== 'ed25519')
+  if (!isObject(head) || !isObject(claims) || !isObject(claims.nats)) {
+    throw fail('it is not a NATS JWT')
+  }
+  if (head.alg !== ALGORITHM && head.alg !== 'ed25519') {
     throw fail(`the JWT is signed by ${JSON.stringify(head.alg)}, not by ${ALGORITHM}`)
-  if (Number(claims.nats.version) > VERSION)
-    throw fail(`the JWT is of version ${claims.nats.version}, and this release reads up to version ${VERSION}`)
+  }
+  if (Number(claims.nats.version) > VERSION) {
+    throw fail(
+      `the JWT is of version ${claims.nats.version}, and this release reads up to version ${VERSION}`,
+    )
+  }
+
   const found = (isVersion1(claims) ? claims.type : claims.nats.type) as Type
-  if (!Object.hasOwn(KEYS, found)) throw fail(`it is a JWT of the unknown type ${JSON.stringify(found)}`)
-  if (type !== undefined && found !== type)
+  if (!Object.hasOwn(KEYS, found)) {
+    throw fail(`it is a JWT of the unknown type ${JSON.stringify(found)}`)
+  }
+  if (type !== undefined && found !== type) {
     throw fail(`it is the JWT of an ${found}, not of an ${type}`.replaceAll('an user', 'a user'))
+  }
+
   const {signer, subject} = KEYS[found]
-  if (kindOfKey(String(claims.sub)) !== subject) throw fail(`the JWT does not contain the public key of its ${subject}`)
-  if (!signer.includes(kindOfKey(String(claims.iss)) ?? '')) throw fail('the JWT is signed with a wrong key')
+  if (kindOfKey(String(claims.sub)) !== subject) {
+    throw fail(`the JWT does not contain the public key of its ${subject}`)
+  }
+  if (!signer.includes(kindOfKey(String(claims.iss)) ?? '')) {
+    throw fail('the JWT is signed with a wrong key')
+  }
+
   const signed = isVersion1(claims) ? parts[1]! : parts.slice(0, 2).join('.')
   const signature = Buffer.from(parts[2]!, 'base64url')
-  if (signature.length !== SIGNATURE_BYTES || !fromPublic(String(claims.iss)).verify(Buffer.from(signed), signature))
+  if (
+    signature.length !== SIGNATURE_BYTES ||
+    !fromPublic(String(claims.iss)).verify(Buffer.from(signed), signature)
+  ) {
     throw fail('the signature of the JWT is not valid: the JWT was changed or is damaged')
+  }
+
   return {jwt, claims: currentClaims(claims) as Claims<T>}
 }
 
@@ -67,6 +96,7 @@ export function signJwt<T>({jti: _, ...claims}: Claims<T>, signer: KeyPair, earl
     iss: signer.getPublicKey(),
     nats: {...claims.nats, version: VERSION},
   }
+
   const jti = createHash('sha512-256').update(toJson(signed)).digest('hex')
   const encode = (value: object) => Buffer.from(toJson(value)).toString('base64url')
   const text = `${encode({typ: 'JWT', alg: ALGORITHM})}.${encode({jti, ...signed})}`
@@ -89,7 +119,10 @@ function currentClaims(claims: Json): Claims {
   const current = isVersion1(claims) ? fromVersion1(claims) : claims
   const {imports} = current.nats as {imports?: OldImport[]}
   if (!imports?.some(({to}) => to)) return current as Claims
-  return {...current, nats: {...(current.nats as Json), imports: imports.map(currentImport)}} as unknown as Claims
+  return {
+    ...current,
+    nats: {...(current.nats as Json), imports: imports.map(currentImport)},
+  } as unknown as Claims
 }
 
 function fromVersion1({type, tags, issuer_account, ...claims}: Json): Json {

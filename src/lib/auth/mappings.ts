@@ -14,12 +14,21 @@ export const askSource = (): Promise<string> => askText(SOURCE, 'SOURCE')
 const EXAMPLE = '[{subject: new.orders, weight: 20, cluster: east}]'
 const FIELDS = ['subject', 'weight', 'cluster']
 
-/** Reads mappings from YAML or JSON: a list of targets for each source. @param file its name in errors */
+/**
+ * Reads mappings from YAML or JSON: a list of targets for each source.
+ *
+ * @param file its name in errors
+ */
 export async function parseMappings(text: string, file: string): Promise<Mappings> {
   const {YamlDocument} = await import('../formats/yaml.ts')
-  const document = new YamlDocument(text, file, `give a list of targets for each source subject: orders: ${EXAMPLE}`)
+  const document = new YamlDocument(
+    text,
+    file,
+    `give a list of targets for each source subject: orders: ${EXAMPLE}`,
+  )
+
   const mappings: Mappings = {}
-  for (const source of document.entries(document.root, 'a file of mappings').values())
+  for (const source of document.entries(document.root, 'a file of mappings').values()) {
     mappings[source.key] = document.items(source, source.key, EXAMPLE).map((item) => {
       const fields = document.entries(item, 'a target')
       document.checkKeys(fields, FIELDS, 'a target')
@@ -27,19 +36,35 @@ export async function parseMappings(text: string, file: string): Promise<Mapping
         const field = fields.get(name)
         return field && document.text(field, name)
       })
-      if (subject === undefined && !fields.has('subject')) document.fault(item.at, 'a target needs a subject')
-      if (weight !== undefined && !isWeight(weight))
+
+      if (subject === undefined && !fields.has('subject')) {
+        document.fault(item.at, 'a target needs a subject')
+      }
+
+      if (weight !== undefined && !isWeight(weight)) {
         document.fault(fields.get('weight')!.at, 'a weight is a number from 1 to 100')
-      return {subject: subject ?? '', ...(weight ? {weight: Number(weight)} : {}), ...(cluster ? {cluster} : {})}
+      }
+
+      return {
+        subject: subject ?? '',
+        ...(weight ? {weight: Number(weight)} : {}),
+        ...(cluster ? {cluster} : {}),
+      }
     })
+  }
+
   document.throwFaults()
   return mappings
 }
 
 /** Whether a text is a percentage above 0. */
-export const isWeight = (text: string): boolean => /^\d{1,3}$/.test(text) && Number(text) >= 1 && Number(text) <= 100
+export const isWeight = (text: string): boolean =>
+  /^\d{1,3}$/.test(text) && Number(text) >= 1 && Number(text) <= 100
 
-/** The targets of a source subject. Checks own properties only, because a subject can be named `constructor`. */
+/**
+ * The targets of a source subject. Checks own properties only, because a subject can be named
+ * `constructor`.
+ */
 export function listTargets(mappings: Mappings = {}, source: string): Mapping[] {
   if (Object.hasOwn(mappings, source)) return mappings[source]!
   throw new NotFoundError(`mapping not found: ${quote(source)}`)
@@ -53,20 +78,26 @@ const sumOf = (targets: Mapping[]) => targets.reduce((sum, target) => sum + getW
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
   const all = [...(Object.hasOwn(mappings, source) ? mappings[source]! : []), ...added]
   for (const {subject} of added) subjectMapping(source, subject)
-  const twice = all.find(({subject}, i) => all.findIndex((other) => other.subject === subject) !== i)
-  if (twice)
+  const twice = all.find(
+    ({subject}, i) => all.findIndex((other) => other.subject === subject) !== i,
+  )
+  if (twice) {
     throw new UsageError(
       `${quote(source)} would have the target ${quote(twice.subject)} twice; servers reject that`,
       'remove the mapping first, to change the weight or cluster: nats auth account mappings rm',
     )
+  }
+
   for (const cluster of new Set(all.map((mapping) => mapping.cluster ?? ''))) {
     const sum = sumOf(all.filter((mapping) => (mapping.cluster ?? '') === cluster))
-    if (sum > 100)
+    if (sum > 100) {
       throw new UsageError(
         `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would be ${number(sum)} in all, of 100 at most`,
         'remove existing mappings first: nats auth account mappings rm',
       )
+    }
   }
+
   return {...mappings, [source]: all}
 }
 
@@ -78,5 +109,7 @@ export function renderMapping(source: string, targets: Mapping[]): string {
     ['Cluster', mapping.cluster || undefined],
     null,
   ])
-  return renderRecord('Subject mappings', [{title: 'Configuration', rows: [...rows, ['Total weight', sumOf(targets)]]}])
+  return renderRecord('Subject mappings', [
+    {title: 'Configuration', rows: [...rows, ['Total weight', sumOf(targets)]]},
+  ])
 }

@@ -46,8 +46,12 @@ const SEED_BYTES = 32
 export function extractKey(text: string, where: string): KeyPair {
   const [seed] = SEED.exec(text) ?? []
   const [key] = seed ? [] : (PUBLIC.exec(text) ?? [])
-  if (!seed && !key)
-    throw new CliError(`${where} has no nkey`, {hint: 'a seed begins with S, a public key with the letter of its type'})
+  if (!seed && !key) {
+    throw new CliError(`${where} has no nkey`, {
+      hint: 'a seed begins with S, a public key with the letter of its type',
+    })
+  }
+
   try {
     return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key!)
   } catch {
@@ -61,11 +65,15 @@ const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'
 
 /** Base32 without padding (RFC 4648). */
 function base32(bytes: Uint8Array): string {
-  let [text, bits, value] = ['', 0, 0]
+  let text = ''
+  let bits = 0
+  let value = 0
+
   for (const byte of bytes) {
     value = ((value << 8) | byte) & 0xfff
     for (bits += 8; bits >= 5; bits -= 5) text += ALPHABET[(value >> (bits - 5)) & 31]
   }
+
   return bits > 0 ? text + ALPHABET[(value << (5 - bits)) & 31] : text
 }
 
@@ -90,7 +98,9 @@ export function createKeyFromBytes(kind: KeyKind, random: Uint8Array): KeyPair {
 
 export function keyFromEntropy(kind: KeyKind, entropy: Uint8Array): KeyPair {
   if (entropy.length >= SEED_BYTES) return createKeyFromBytes(kind, entropy.subarray(0, SEED_BYTES))
-  throw new UsageError(`--entropy: the file has ${entropy.length} bytes, but a key needs ${SEED_BYTES}`)
+  throw new UsageError(
+    `--entropy: the file has ${entropy.length} bytes, but a key needs ${SEED_BYTES}`,
+  )
 }
 
 export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, randomBytes(SEED_BYTES))
@@ -99,34 +109,64 @@ export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, rando
 const MAX_VANITY_LENGTH = 4
 const KEYS_PER_TURN = 500
 
-/** Searches for a public key with these letters from the third on; the first two depend on the type. */
-export async function vanityKey(kind: KeyKind, letters: string, signal: AbortSignal): Promise<KeyPair> {
+/**
+ * Searches for a public key with these letters from the third on; the first two depend on the type.
+ */
+export async function vanityKey(
+  kind: KeyKind,
+  letters: string,
+  signal: AbortSignal,
+): Promise<KeyPair> {
   const wanted = letters.toUpperCase()
-  if (!/^[A-Z2-7]+$/.test(wanted))
+  if (!/^[A-Z2-7]+$/.test(wanted)) {
     throw new UsageError('--vanity: public keys only have the letters A to Z and the digits 2 to 7')
-  if (wanted.length > MAX_VANITY_LENGTH)
-    throw new UsageError(`--vanity: at most ${MAX_VANITY_LENGTH} letters; each further letter takes 32 times as long`)
+  }
+  if (wanted.length > MAX_VANITY_LENGTH) {
+    throw new UsageError(
+      `--vanity: at most ${MAX_VANITY_LENGTH} letters; each further letter takes 32 times as long`,
+    )
+  }
+
   const der: ED25519KeyPairOptions<'der', 'der'> = {
     publicKeyEncoding: {format: 'der', type: 'spki'},
     privateKeyEncoding: {format: 'der', type: 'pkcs8'},
   }
+
   // Three times as fast as createKeyFromBytes().
   const generate = () =>
-    KEY_KINDS[kind] === Prefix.Curve ? generateKeyPairSync('x25519', der) : generateKeyPairSync('ed25519', der)
+    KEY_KINDS[kind] === Prefix.Curve
+      ? generateKeyPairSync('x25519', der)
+      : generateKeyPairSync('ed25519', der)
+
   for (;;) {
     for (let i = 0; i < KEYS_PER_TURN; i++) {
       const {publicKey, privateKey} = generate()
-      const start = base32(Buffer.from([KEY_KINDS[kind], ...publicKey.subarray(-SEED_BYTES).subarray(0, 4)]))
-      if (start.startsWith(wanted, 2)) return createKeyFromBytes(kind, privateKey.subarray(-SEED_BYTES))
+      const start = base32(
+        Buffer.from([KEY_KINDS[kind], ...publicKey.subarray(-SEED_BYTES).subarray(0, 4)]),
+      )
+      if (start.startsWith(wanted, 2)) {
+        return createKeyFromBytes(kind, privateKey.subarray(-SEED_BYTES))
+      }
     }
+
     await new Promise(setImmediate)
     signal.throwIfAborted()
   }
 }
 
-/** Signs bytes with Ed25519. @returns the signature in base64url */
+/**
+ * Signs bytes with Ed25519.
+ *
+ * @returns the signature in base64url
+ */
 export function signWith(key: KeyPair, data: Uint8Array): string {
-  if (isCurve(key)) throw new UsageError('a curve key encrypts and cannot sign', 'create one: nats auth nkey gen user')
+  if (isCurve(key)) {
+    throw new UsageError(
+      'a curve key encrypts and cannot sign',
+      'create one: nats auth nkey gen user',
+    )
+  }
+
   requireSeed(key, 'sign')
   return Buffer.from(key.sign(data)).toString('base64url')
 }
@@ -158,12 +198,19 @@ export function unseal(sealed: Uint8Array, key: KeyPair, sender: KeyPair): Uint8
     const data = key.open(sealed, sender.getPublicKey())
     if (data) return data
   } catch {}
-  throw new CliError('cannot decrypt: it was not encrypted for this key by this sender, or is damaged')
+
+  throw new CliError(
+    'cannot decrypt: it was not encrypted for this key by this sender, or is damaged',
+  )
 }
 
 function requireCurves(key: KeyPair, other: KeyPair): void {
-  if (!isCurve(key) || !isCurve(other))
-    throw new UsageError('encryption needs curve keys on both sides', 'create them: nats auth nkey gen curve')
+  if (!isCurve(key) || !isCurve(other)) {
+    throw new UsageError(
+      'encryption needs curve keys on both sides',
+      'create them: nats auth nkey gen curve',
+    )
+  }
   requireSeed(key, 'seal')
 }
 
@@ -172,6 +219,8 @@ export function fromBase64(text: Uint8Array): Uint8Array {
   try {
     return Buffer.from(decodeText(text).replace(/\s/g, ''), 'base64')
   } catch {
-    throw new CliError('cannot decrypt: it is not base64', {hint: 'a file encrypted with --no-b64 needs --no-b64'})
+    throw new CliError('cannot decrypt: it is not base64', {
+      hint: 'a file encrypted with --no-b64 needs --no-b64',
+    })
   }
 }

@@ -38,7 +38,10 @@ export function renderOperator(operator: Operator): string {
     ['Account Server', nats.account_server_url || undefined],
     ['Expiry', shownTime(exp)],
     ['Accounts', accounts.length],
-    ['System Account', system ? `${system.name} (${system.claims.sub})` : nats.system_account || 'not set'],
+    [
+      'System Account',
+      system ? `${system.name} (${system.claims.sub})` : nats.system_account || 'not set',
+    ],
     ['Signing Keys', nats.signing_keys?.length ? nats.signing_keys : undefined],
   ])
 }
@@ -48,17 +51,27 @@ export function renderAccount(account: Account): string {
     ['Operator', account.operator.name],
     ['System Account', isSystem(account)],
   ]
-  return renderAccountClaims(account.name, account.claims, about, listUsers(account, ignoreBroken).length)
+  return renderAccountClaims(
+    account.name,
+    account.claims,
+    about,
+    listUsers(account, ignoreBroken).length,
+  )
 }
 
-/** Renders the claims of an account that may not be in the store. @param about additional rows */
+/**
+ * Renders the claims of an account that may not be in the store.
+ *
+ * @param about additional rows
+ */
 export function renderAccountClaims(
   name: string,
   {sub, iss, exp, nats}: Claims<AccountClaims>,
   about: Row[] = [],
   users?: number,
 ): string {
-  const count = (items: (Import | Export)[] = [], kind: string) => items.filter(({type}) => type === kind).length
+  const count = (items: (Import | Export)[] = [], kind: string) =>
+    items.filter(({type}) => type === kind).length
   const rows: Row[] = [
     ['Name', name],
     ['Issuer', iss],
@@ -82,6 +95,7 @@ export function renderUser(user: User): string {
   const role = findUserRole(user)
   const {account} = user
   const limits = role?.template ?? nats
+
   const rows: Row[] = [
     ['Account', `${account.name} (${account.claims.sub})`],
     ['Issuer', iss],
@@ -104,7 +118,10 @@ export function renderRole({key, role, description, template}: Role): string {
     ['Locale', template.times_location || undefined],
     ['Bearer Token', template.bearer_token ?? false],
   ]
-  return renderRecord(`Scoped Signing Key ${key}`, [{title: 'Config', rows}, ...permissionSections(template)])
+  return renderRecord(`Scoped Signing Key ${key}`, [
+    {title: 'Config', rows},
+    ...permissionSections(template),
+  ])
 }
 
 type Options = {
@@ -120,7 +137,9 @@ function storedKey(publicKey: string, {secrets}: Options) {
 }
 
 const storedKeys = (keys: (string | {key: string})[] | undefined, options: Options) =>
-  keys?.length ? keys.flatMap((key) => storedKey(typeof key === 'string' ? key : key.key, options) ?? []) : null
+  keys?.length
+    ? keys.flatMap((key) => storedKey(typeof key === 'string' ? key : key.key, options) ?? [])
+    : null
 
 export const storedOperator = (operator: Operator, options: Options = {}) => ({
   name: operator.name,

@@ -20,16 +20,22 @@ export type Audience = {nc: NatsConnection; names: string[]; timeout: number}
 export type Update = {server: string; ok: boolean; message: string}
 
 /**
- * Sends a request to all servers. @returns undefined if none supports it
+ * Sends a request to all servers.
  *
- * @param first stop at the first response with content. Without one, stop soon after the last response, because some
- *   servers may not respond
+ * @returns undefined if none supports it
+ *
+ * @param first stop at the first response with content. Without one, stop soon after the last
+ *   response, because some servers may not respond
  */
 async function ask({nc, names, timeout}: Audience, subject: string, body = '', first = false) {
   const strategy = (first ? 'stall' : 'count') as RequestStrategy
   const responses: string[] = []
   try {
-    const messages = await nc.requestMany(subject, body, {strategy, maxMessages: names.length, maxWait: timeout})
+    const messages = await nc.requestMany(subject, body, {
+      strategy,
+      maxMessages: names.length,
+      maxWait: timeout,
+    })
     for await (const message of messages) {
       responses.push(message.string())
       if (first && (responses.at(-1) || responses.length === names.length)) break
@@ -38,6 +44,7 @@ async function ask({nc, names, timeout}: Audience, subject: string, body = '', f
     if (isNoResponders(error)) return undefined
     throw error
   }
+
   return responses
 }
 
@@ -46,12 +53,16 @@ const isNoResponders = (error: unknown): boolean =>
 
 export async function serverNames(servers: Servers): Promise<string[]> {
   const {answers, faults} = await collectAnswers(servers, {kind: 'STATSZ'})
-  return [...answers.map(({server}) => server.name), ...faults.map(({server = 'a server'}) => server)].sort()
+  return [
+    ...answers.map(({server}) => server.name),
+    ...faults.map(({server = 'a server'}) => server),
+  ].sort()
 }
 
 export async function push(audience: Audience, jwt: string, publicKey: string): Promise<Update[]> {
   const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${publicKey}.CLAIMS.UPDATE`, jwt)
   if (!responses) throw noSystemAccount()
+
   const updates = responses.map(readUpdate)
   const silent = audience.names.filter((name) => !updates.some(({server}) => server === name))
   const isStored = updates.some(({ok, message}) => ok && message !== UNUSED)
@@ -64,11 +75,12 @@ export async function push(audience: Audience, jwt: string, publicKey: string): 
 }
 
 /**
- * The response of a server with `type: cache` for an account that it does not use. It requests the account from other
- * servers when needed.
+ * The response of a server with `type: cache` for an account that it does not use. It requests the
+ * account from other servers when needed.
  */
 const UNUSED = 'jwt update cache skipped'
-const UNSTORED = 'it only caches accounts, and no server stores them; one needs resolver: {type: full}'
+const UNSTORED =
+  'it only caches accounts, and no server stores them; one needs resolver: {type: full}'
 
 function readUpdate(text: string): Update {
   const {server, data, error} = conform(tryJson(text), {
@@ -76,6 +88,7 @@ function readUpdate(text: string): Update {
     data: {code: 0, message: ''},
     error: {description: ''},
   })
+
   // The response of a memory resolver for an unused account.
   const isUnknown = data.message === 'jwt update skipped'
   const ok = error.description === '' && data.code === 200 && !isUnknown
@@ -86,7 +99,10 @@ function readUpdate(text: string): Update {
 export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
 
 /** Returns an account as stored on the servers; `memory` if no server stores accounts. */
-export async function lookUp(audience: Audience, key: string): Promise<ResolvedAccount | undefined | 'memory'> {
+export async function lookUp(
+  audience: Audience,
+  key: string,
+): Promise<ResolvedAccount | undefined | 'memory'> {
   const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', true)
   if (!responses) return 'memory'
   const jwt = responses.find(Boolean)
@@ -98,12 +114,14 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
   const isKey = kindOfKey(wanted) === 'account'
   const keys = isKey ? [wanted] : await listKeys(audience)
   const names = []
+
   for (const key of keys) {
     const found = await lookUp(audience, key)
     if (found === 'memory') throw notStored()
     if (found && (isKey || found.claims.name === wanted)) return found
     if (found) names.push(found.claims.name ?? key)
   }
+
   const hint = names.length > 0 ? `they have ${names.sort().join(', ')}` : undefined
   throw new NotFoundError(`the servers have no account ${quote(wanted)}`, hint)
 }
@@ -111,9 +129,12 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
 async function listKeys(audience: Audience): Promise<string[]> {
   const responses = await ask(audience, '$SYS.REQ.CLAIMS.LIST')
   if (!responses) throw notStored()
+
   const keys = responses
     .map(tryJson)
-    .flatMap((response) => (isObject(response) && Array.isArray(response.data) ? response.data : []))
+    .flatMap((response) =>
+      isObject(response) && Array.isArray(response.data) ? response.data : [],
+    )
   return [...new Set(keys.filter((key) => typeof key === 'string'))]
 }
 

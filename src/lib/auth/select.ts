@@ -9,12 +9,27 @@ import {configFolder} from '../os/platform.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 import type {Role} from './claims.ts'
-import {type Account, listAccounts, listUsers, type Operator, operators, type User} from './store.ts'
+import {
+  type Account,
+  listAccounts,
+  listUsers,
+  type Operator,
+  operators,
+  type User,
+} from './store.ts'
 
-export const operatorFlag = text('OPERATOR', 'Operator of the account (default: the selected one, or the only one)')
-export const operatorArg = Args.string({description: 'Operator (default: the selected one, or the only one)'})
+export const operatorFlag = text(
+  'OPERATOR',
+  'Operator of the account (default: the selected one, or the only one)',
+)
+export const operatorArg = Args.string({
+  description: 'Operator (default: the selected one, or the only one)',
+})
 export const accountArg = Args.string({description: 'Account (default: the only one)'})
-export const userArgs = {name: Args.string({description: 'User (default: the only one)'}), account: accountArg}
+export const userArgs = {
+  name: Args.string({description: 'User (default: the only one)'}),
+  account: accountArg,
+}
 
 const configFile = () => join(configFolder(), 'cli', 'config.json')
 
@@ -49,10 +64,15 @@ type Search<T> = {
 }
 
 /** Finds an item by one of its names. Without a name it must be the only one. */
-export function findOne<T>(items: T[], wanted: string | undefined, {noun, names, label, hint}: Search<T>): T {
+export function findOne<T>(
+  items: T[],
+  wanted: string | undefined,
+  {noun, names, label, hint}: Search<T>,
+): T {
   const matches = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
   const found = wanted === undefined ? items : (matches.find(({length}) => length > 0) ?? [])
   if (found.length === 1) return found[0]!
+
   const known = (found.length > 0 ? found : items).map(label).join(', ')
   if (found.length > 1) throw new UsageError(`several ${noun}s exist`, `give one of them: ${known}`)
   throw new NotFoundError(
@@ -62,30 +82,54 @@ export function findOne<T>(items: T[], wanted: string | undefined, {noun, names,
 }
 
 const find = <T extends Named>(items: T[], wanted: string, noun: string, hint?: string): T =>
-  findOne(items, wanted, {noun, hint, names: ({name, claims}) => [name, claims.sub], label: ({name}) => name})
+  findOne(items, wanted, {
+    noun,
+    hint,
+    names: ({name, claims}) => [name, claims.sub],
+    label: ({name}) => name,
+  })
 
-/** Prompts for one of several items. @param hint how to select an item without a terminal */
+/**
+ * Prompts for one of several items.
+ *
+ * @param hint how to select an item without a terminal
+ */
 async function pick<T extends Named>(items: T[], type: string, hint = 'give its name'): Promise<T> {
   const names = items.map(({name}) => name)
-  if (!isInputTerminal() || !isErrorTerminal())
+  if (!isInputTerminal() || !isErrorTerminal()) {
     throw new UsageError(`several ${type}s exist: ${names.join(', ')}`, hint)
+  }
   return find(items, await pickName(`Which ${type}?`, names), type)
 }
 
-/** Returns the named operator, or else the selected one, the only one, or the one that the user picks. */
+/**
+ * Returns the named operator, or else the selected one, the only one, or the one that the user
+ * picks.
+ */
 export async function chooseOperator(name?: string): Promise<Operator> {
   const all = operators()
   const hint = 'create one: nats auth init NAME, or nats auth operator add NAME'
   const wanted = name ?? selectedOperator()
-  if (wanted !== undefined && (name !== undefined || all.length > 0)) return find(all, wanted, 'operator', hint)
+  if (wanted !== undefined && (name !== undefined || all.length > 0)) {
+    return find(all, wanted, 'operator', hint)
+  }
   if (all.length === 0) throw new NotFoundError('no operator exists', hint)
-  return all.length === 1 ? all[0]! : pick(all, 'operator', 'give --operator, or select one: nats auth operator select')
+  return all.length === 1
+    ? all[0]!
+    : pick(all, 'operator', 'give --operator, or select one: nats auth operator select')
 }
 
-export const isSystem = ({claims, operator}: Account): boolean => claims.sub === operator.claims.nats.system_account
+export const isSystem = ({claims, operator}: Account): boolean =>
+  claims.sub === operator.claims.nats.system_account
 
-/** Returns the named account, or else the only one besides the system account, or the one that the user picks. */
-export async function chooseAccount(name: string | undefined, operatorName?: string): Promise<Account> {
+/**
+ * Returns the named account, or else the only one besides the system account, or the one that the
+ * user picks.
+ */
+export async function chooseAccount(
+  name: string | undefined,
+  operatorName?: string,
+): Promise<Account> {
   const operator = await chooseOperator(operatorName)
   const all = listAccounts(operator)
   const hint = 'create one: nats auth account add NAME'
@@ -96,7 +140,10 @@ export async function chooseAccount(name: string | undefined, operatorName?: str
 }
 
 /** Returns the user that `userArgs` name, or else the only one, or the one that the user picks. */
-export async function chooseUser(args: {name?: string; account?: string}, operatorName?: string): Promise<User> {
+export async function chooseUser(
+  args: {name?: string; account?: string},
+  operatorName?: string,
+): Promise<User> {
   const account = await chooseAccount(args.account, operatorName)
   const all = listUsers(account)
   const hint = `create one: nats auth user add NAME ${account.name}`

@@ -9,12 +9,14 @@ import {type Account, isTrusted, type Operator} from './store.ts'
  * @param folder for pushed accounts, as a configuration value
  */
 export function serverConfig(operator: Operator, accounts: Account[], folder: string): string {
-  if (!accounts.some(isSystem))
+  if (!accounts.some(isSystem)) {
     throw new CliError(`the store has no system account of operator ${operator.name}`, {
       hint: operator.claims.nats.system_account
         ? 'restore the operator with its accounts: nats auth operator restore'
         : `add one: nats auth init ${operator.name}`,
     })
+  }
+
   const preload = accounts.map(({name, claims, jwt}) => `  # ${name}\n  ${claims.sub}: ${jwt}`)
   return `# Operator ${operator.name}
 operator: ${operator.jwt}

@@ -27,7 +27,8 @@ export type User = Entity<UserLimits> & {account: Account}
 export const nscFolder = (): string => join(dataHome(), 'nats', 'nsc')
 const keysFolder = () => join(nscFolder(), 'keys')
 export const operatorFolder = (operator: string) => join(nscFolder(), 'stores', operator)
-export const accountFolder = (operator: string, account: string) => join(operatorFolder(operator), 'accounts', account)
+export const accountFolder = (operator: string, account: string) =>
+  join(operatorFolder(operator), 'accounts', account)
 export const operatorFile = (name: string) => join(operatorFolder(name), `${name}.jwt`)
 export const accountFile = ({name: operator}: Operator, name: string) =>
   join(accountFolder(operator, name), `${name}.jwt`)
@@ -50,14 +51,20 @@ export const operators = (onBroken = fail): Operator[] =>
   readAll(join(nscFolder(), 'stores'), '', onBroken, readOperator)
 
 export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
-  readAll(join(operatorFolder(operator.name), 'accounts'), '', onBroken, (name) => readAccount(operator, name))
-
-export const listUsers = (account: Account, onBroken = fail): User[] =>
-  readAll(join(accountFolder(account.operator.name, account.name), 'users'), '.jwt', onBroken, (name) =>
-    readUser(account, name),
+  readAll(join(operatorFolder(operator.name), 'accounts'), '', onBroken, (name) =>
+    readAccount(operator, name),
   )
 
-export const readOperator = (name: string) => readEntity<OperatorClaims>(name, operatorFile(name), 'operator')
+export const listUsers = (account: Account, onBroken = fail): User[] =>
+  readAll(
+    join(accountFolder(account.operator.name, account.name), 'users'),
+    '.jwt',
+    onBroken,
+    (name) => readUser(account, name),
+  )
+
+export const readOperator = (name: string) =>
+  readEntity<OperatorClaims>(name, operatorFile(name), 'operator')
 
 export function readAccount(operator: Operator, name: string): Account | undefined {
   const account = readEntity<AccountClaims>(name, accountFile(operator, name), 'account')
@@ -75,7 +82,12 @@ function readEntity<C>(name: string, file: string, type: Type): Entity<C> | unde
 }
 
 /** Reads everything in a folder, sorted by name. */
-function readAll<T>(folder: string, ending: string, onBroken: OnBroken, read: (name: string) => T | undefined): T[] {
+function readAll<T>(
+  folder: string,
+  ending: string,
+  onBroken: OnBroken,
+  read: (name: string) => T | undefined,
+): T[] {
   const names = namesIn(folder).filter((name) => name.endsWith(ending) && !name.startsWith('.'))
   return names.flatMap((name) => {
     try {
@@ -114,7 +126,11 @@ export function saveKey(key: KeyPair): void {
   if (!existsSync(ignore)) replaceFile(ignore, '**/*.nk\n**/*.creds\n')
 }
 
-/** Returns the first of these keys with a stored seed. @param owner its name in errors, such as `operator O` */
+/**
+ * Returns the first of these keys with a stored seed.
+ *
+ * @param owner its name in errors, such as `operator O`
+ */
 export function signerAmong(publicKeys: string[], owner: string): KeyPair {
   for (const publicKey of publicKeys) {
     const key = findKey(publicKey)
@@ -132,8 +148,12 @@ export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] =>
   ...(nats.signing_keys ?? []),
 ]
 
-/** Whether the operator still has the key that signed an account; otherwise servers reject the account. */
-export const isTrusted = ({claims, operator}: Account): boolean => listAccountSigners(operator).includes(claims.iss)
+/**
+ * Whether the operator still has the key that signed an account; otherwise servers reject the
+ * account.
+ */
+export const isTrusted = ({claims, operator}: Account): boolean =>
+  listAccountSigners(operator).includes(claims.iss)
 
 /** The keys that may sign activation tokens, and users without a role. */
 export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[] => [
@@ -143,12 +163,18 @@ export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[
 
 /** Returns one of these keys with its seed, if possible the `preferred` one. */
 export function findPlainSigner(account: Account, preferred?: string): KeyPair {
-  const keys = listPlainKeys(account).toSorted((a, b) => Number(b === preferred) - Number(a === preferred))
+  const keys = listPlainKeys(account).toSorted(
+    (a, b) => Number(b === preferred) - Number(a === preferred),
+  )
   if (keys.length > 0) return signerAmong(keys, `account ${account.name}`)
+
   const hint = account.claims.nats.signing_keys?.length
     ? 'give the user one of its roles: --key ROLE'
     : `add one: nats auth account edit ${account.name}`
-  throw new CliError(`account ${account.name} has no signing key without a role, and its operator requires one`, {hint})
+  throw new CliError(
+    `account ${account.name} has no signing key without a role, and its operator requires one`,
+    {hint},
+  )
 }
 
 /** The roles of an account: signing keys that determine the permissions of their users. */
@@ -162,7 +188,8 @@ export const listUserSigners = (account: Account): string[] => [
 
 type Checked = Pick<User, 'claims' | 'account'>
 
-export const findUserRole = ({claims, account}: Checked) => listRoles(account).find(({key}) => key === claims.iss)
+export const findUserRole = ({claims, account}: Checked) =>
+  listRoles(account).find(({key}) => key === claims.iss)
 
 /** Whether a user has, or had, a role: it then has no limits of its own. */
 export const isScoped = ({nats}: User['claims']): boolean =>
@@ -175,10 +202,12 @@ export const revokedUntil = ({nats}: Account['claims'], user: string): number =>
     -1,
   )
 
-export const isRevoked = ({claims, account}: Checked) => revokedUntil(account.claims, claims.sub) >= (claims.iat ?? 0)
+export const isRevoked = ({claims, account}: Checked) =>
+  revokedUntil(account.claims, claims.sub) >= (claims.iat ?? 0)
 
 /** Whether a user is a bearer user although the account does not allow it. */
 export const isBearerRefused = (user: Checked): boolean =>
   Boolean(
-    (findUserRole(user)?.template ?? user.claims.nats).bearer_token && user.account.claims.nats.limits?.disallow_bearer,
+    (findUserRole(user)?.template ?? user.claims.nats).bearer_token &&
+      user.account.claims.nats.limits?.disallow_bearer,
   )

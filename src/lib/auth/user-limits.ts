@@ -22,12 +22,18 @@ const several = {multiple: true, multipleNonGreedy: true} as const
 export const userFlags = {
   'pub-allow': repeatable('SUBJECT', 'Subject the user may publish to'),
   'pub-deny': repeatable('SUBJECT', 'Subject the user may not publish to'),
-  'sub-allow': repeatable('SUBJECT', 'Subject the user may subscribe to, optionally with a queue group'),
+  'sub-allow': repeatable(
+    'SUBJECT',
+    'Subject the user may subscribe to, optionally with a queue group',
+  ),
   'sub-deny': repeatable('SUBJECT', 'Subject the user may not subscribe to'),
   subscriptions: limit(-1)({summary: 'Maximum subscriptions'}),
   payload: sizeLimit(-1)({summary: 'Maximum message size'}),
   data: limit(-1)({summary: 'Maximum total bytes sent by the user (ignored by servers)'}),
-  bearer: Flags.boolean({allowNo: true, summary: 'Create a bearer user, who authenticates with only the JWT'}),
+  bearer: Flags.boolean({
+    allowNo: true,
+    summary: 'Create a bearer user, who authenticates with only the JWT',
+  }),
   connection: Flags.string({
     ...several,
     options: Object.keys(CONNECTIONS),
@@ -46,8 +52,9 @@ export type UserFlags = Given<typeof userFlags>
 
 function parseHours(text: string): {start: string; end: string} {
   const time = '([01]\\d|2[0-3]):[0-5]\\d(:[0-5]\\d)?'
-  if (!new RegExp(`^${time}-${time}$`).test(text))
+  if (!new RegExp(`^${time}-${time}$`).test(text)) {
     throw new UsageError(`--hours: ${quote(text)} is not a time range`, 'use the form 08:00-17:30')
+  }
   const [start, end] = text.split('-').map((at) => (at.length === 5 ? `${at}:00` : at))
   return {start: start!, end: end!}
 }
@@ -64,8 +71,19 @@ export const isLimiting = (flags: UserFlags): boolean =>
  */
 export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = false): void {
   const {subscriptions, payload, data, bearer, connection, address, hours, locale} = flags
-  limits.pub = changeRules(limits.pub, {allow: flags['pub-allow'], deny: flags['pub-deny']}, '--pub', isRole)
-  limits.sub = changeRules(limits.sub, {allow: flags['sub-allow'], deny: flags['sub-deny']}, '--sub', isRole)
+  limits.pub = changeRules(
+    limits.pub,
+    {allow: flags['pub-allow'], deny: flags['pub-deny']},
+    '--pub',
+    isRole,
+  )
+
+  limits.sub = changeRules(
+    limits.sub,
+    {allow: flags['sub-allow'], deny: flags['sub-deny']},
+    '--sub',
+    isRole,
+  )
   if (subscriptions !== undefined) limits.subs = subscriptions
   if (payload !== undefined) limits.payload = payload
   if (data !== undefined) limits.data = data
@@ -79,28 +97,42 @@ export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = fa
 function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: boolean): Rules {
   const after = {...before}
   for (const kind of ['allow', 'deny'] as const) {
-    const [list, flag] = [given[kind], `${prefix}-${kind}`]
+    const list = given[kind]
+    const flag = `${prefix}-${kind}`
     if (!list) continue
+
     const queues = list.filter((subject) => checkPermission(subject, flag, isRole))
     // Servers would read the queue group as a part of the subject.
-    if (queues.length > 0 && list.some(hasTemplate))
-      throw new UsageError(`${flag}: ${quote(queues[0]!)} has a queue group, which cannot be combined with functions`)
+    if (queues.length > 0 && list.some(hasTemplate)) {
+      throw new UsageError(
+        `${flag}: ${quote(queues[0]!)} has a queue group, which cannot be combined with functions`,
+      )
+    }
+
     after[kind] = list
   }
   return after
 }
 
-/** Checks an allowed or denied subject. @returns whether it has a queue group */
+/**
+ * Checks an allowed or denied subject.
+ *
+ * @returns whether it has a queue group
+ */
 function checkPermission(subject: string, flag: string, isRole: boolean): boolean {
-  if (!isRole && hasTemplate(subject))
+  if (!isRole && hasTemplate(subject)) {
     throw new UsageError(
       `${flag}: functions work only in roles: ${quote(subject)}`,
       'create a role with this flag: nats auth account keys add',
     )
+  }
+
   const [name = '', queue, ...more] = withoutTemplates(subject, flag).split(' ')
   checkSubject(name, flag, {wildcards: true})
-  if (more.length > 0 || (queue !== undefined && flag.startsWith('--pub')))
+  if (more.length > 0 || (queue !== undefined && flag.startsWith('--pub'))) {
     throw new UsageError(`${flag} ${quote(subject)} is not one subject`, 'repeat the flag for each')
+  }
+
   if (queue !== undefined) checkSubject(queue, `${flag}: the queue group`, {wildcards: true})
   return queue !== undefined
 }
@@ -118,6 +150,7 @@ function withoutTemplates(subject: string, flag: string): string {
       `${flag}: ${quote(text)} is not a function of roles`,
       'use {{name()}}, {{subject()}}, {{tag(NAME)}}, {{account-name()}}, {{account-subject()}} or {{account-tag(NAME)}}',
     )
+
   const plain = subject.replace(/\{\{\s*(.*?)\s*\}\}/g, (call, name) => {
     if (FUNCTION.test(name)) return 'x'
     throw fail(call)
@@ -126,10 +159,19 @@ function withoutTemplates(subject: string, flag: string): string {
   return plain
 }
 
-/** Checks that a user and its account have the tags in denied subjects. Otherwise servers reject the user. */
-export function checkRoleTags({role, template}: Role, tags: string[] = [], accountTags: string[] = []): void {
-  for (const subject of [...(template.pub?.deny ?? []), ...(template.sub?.deny ?? [])])
-    for (const [, account, name = ''] of subject.matchAll(/\{\{\s*(account-)?tag\(([^()]+)\)\s*\}\}/g)) {
+/**
+ * Checks that a user and its account have the tags in denied subjects. Otherwise servers reject the
+ * user.
+ */
+export function checkRoleTags(
+  {role, template}: Role,
+  tags: string[] = [],
+  accountTags: string[] = [],
+): void {
+  for (const subject of [...(template.pub?.deny ?? []), ...(template.sub?.deny ?? [])]) {
+    for (const [, account, name = ''] of subject.matchAll(
+      /\{\{\s*(account-)?tag\(([^()]+)\)\s*\}\}/g,
+    )) {
       const prefix = `${name.toLowerCase()}:`
       if ((account ? accountTags : tags).some((tag) => tag.startsWith(prefix))) continue
       throw new UsageError(
@@ -137,19 +179,31 @@ export function checkRoleTags({role, template}: Role, tags: string[] = [], accou
         `add it: --tags ${prefix}VALUE`,
       )
     }
+  }
 }
 
 function checkNetwork(text: string): string {
   const [address = '', bits = '', ...more] = text.split('/')
   const longest = {0: -1, 4: 32, 6: 128}[isIP(address)]!
-  if (more.length === 0 && !address.includes('%') && /^\d{1,3}$/.test(bits) && Number(bits) <= longest) return text
+  if (
+    more.length === 0 &&
+    !address.includes('%') &&
+    /^\d{1,3}$/.test(bits) &&
+    Number(bits) <= longest
+  ) {
+    return text
+  }
+
   throw new UsageError(
     `--address: ${quote(text)} is not a network`,
     'add the number of bits, as in 10.0.0.0/8 or 192.0.2.7/32',
   )
 }
 
-/** Corrects the case of a time zone, because servers are case-sensitive. They do not support offsets such as +01:00. */
+/**
+ * Corrects the case of a time zone, because servers are case-sensitive. They do not support offsets
+ * such as +01:00.
+ */
 function timeZone(name: string): string {
   try {
     const known = new Intl.DateTimeFormat('en', {timeZone: name}).resolvedOptions().timeZone
@@ -157,16 +211,29 @@ function timeZone(name: string): string {
     // An alias of another time zone: Intl does not return its correct case.
     if (/^[A-Z]/.test(name)) return name
   } catch {}
-  throw new UsageError(`--locale: ${quote(name)} is not a time zone`, 'use a name such as Europe/Berlin')
+  throw new UsageError(
+    `--locale: ${quote(name)} is not a time zone`,
+    'use a name such as Europe/Berlin',
+  )
 }
 
 export function permissionSections(limits: UserLimits): Section[] {
-  const {pub = {}, sub = {}, resp, times = [], times_location: zone, src, allowed_connection_types: types} = limits
+  const {
+    pub = {},
+    sub = {},
+    resp,
+    times = [],
+    times_location: zone,
+    src,
+    allowed_connection_types: types,
+  } = limits
+
   const hours = times.map(({start, end}) => `${start} to ${end}${zone ? ` (${zone})` : ''}`)
   const rows = ({allow = [], deny = []}: Rules): Row[] => [
     ['Allow', allow.length > 0 ? allow : 'all subjects'],
     ['Deny', deny.length > 0 ? deny : undefined],
   ]
+
   return [
     {
       title: 'Limits',
@@ -186,4 +253,5 @@ export function permissionSections(limits: UserLimits): Section[] {
   ]
 }
 
-export const restricts = ({allow = [], deny = []}: Rules = {}): boolean => allow.length + deny.length > 0
+export const restricts = ({allow = [], deny = []}: Rules = {}): boolean =>
+  allow.length + deny.length > 0

@@ -1,4 +1,7 @@
-/** Calls `act` for each item, for at most `limit` items at a time. Stops at the first failure, and rejects with it. */
+/**
+ * Calls `act` for each item, for at most `limit` items at a time. Stops at the first failure, and
+ * rejects with it.
+ */
 export async function forEachConcurrently<T>(
   items: Iterable<T>,
   limit: number,
@@ -7,8 +10,11 @@ export async function forEachConcurrently<T>(
   const queue = items[Symbol.iterator]()
   let hasFailed = false
   const work = async () => {
-    for (let next = queue.next(); !next.done && !hasFailed; next = queue.next()) await act(next.value)
+    for (let next = queue.next(); !next.done && !hasFailed; next = queue.next()) {
+      await act(next.value)
+    }
   }
+
   try {
     await Promise.all(Array.from({length: limit}, work))
   } catch (error) {
@@ -18,7 +24,11 @@ export async function forEachConcurrently<T>(
 }
 
 /** Like `forEachConcurrently`, and returns the results in the order of the items. */
-export async function mapConcurrently<T, R>(items: T[], limit: number, act: (item: T) => Promise<R>): Promise<R[]> {
+export async function mapConcurrently<T, R>(
+  items: T[],
+  limit: number,
+  act: (item: T) => Promise<R>,
+): Promise<R[]> {
   const results: R[] = []
   await forEachConcurrently(items.entries(), limit, async ([i, item]) => {
     results[i] = await act(item)
@@ -27,8 +37,8 @@ export async function mapConcurrently<T, R>(items: T[], limit: number, act: (ite
 }
 
 /**
- * Like Promise.all, but if several values fail, it throws the error of the first one in the list, not the earliest.
- * Otherwise the message would vary from run to run.
+ * Like Promise.all, but if several values fail, it throws the error of the first one in the list,
+ * not the earliest. Otherwise the message would vary from run to run.
  */
 export async function allInOrder<T extends readonly unknown[] | []>(
   values: T,

@@ -14,20 +14,31 @@ function encodingOf([first, second]: Uint8Array): Encoding {
 }
 
 /**
- * Decodes UTF-8 or UTF-16, as editors, PowerShell and spreadsheets save it, without the byte order mark.
+ * Decodes UTF-8 or UTF-16, as editors, PowerShell and spreadsheets save it, without the byte order
+ * mark.
  *
  * @param name names the text in errors
  * @throws CliError with the first invalid line; characters are never replaced
  */
 export function decodeText(bytes: Uint8Array, name = 'the text'): string {
   const encoding = encodingOf(bytes)
-  if (encoding !== 'utf-8') return decodeUtf16(new TextDecoder(encoding, {fatal: true}), bytes, name)
-  if (!isUtf8(bytes)) throw new CliError(`${name}: line ${invalidLine(bytes)} is not valid UTF-8`, {hint: HINT})
+  if (encoding !== 'utf-8') {
+    return decodeUtf16(new TextDecoder(encoding, {fatal: true}), bytes, name)
+  }
+  if (!isUtf8(bytes)) {
+    throw new CliError(`${name}: line ${invalidLine(bytes)} is not valid UTF-8`, {hint: HINT})
+  }
+
   return new TextDecoder().decode(bytes)
 }
 
 /** @param bytes the next chunk, or undefined at the end */
-function decodeUtf16(decoder: TextDecoder, bytes: Uint8Array | undefined, name: string, stream = false): string {
+function decodeUtf16(
+  decoder: TextDecoder,
+  bytes: Uint8Array | undefined,
+  name: string,
+  stream = false,
+): string {
   try {
     return decoder.decode(bytes, {stream})
   } catch {
@@ -44,8 +55,14 @@ function invalidLine(bytes: Uint8Array): number {
   }
 }
 
-/** Converts a stream to UTF-8 without a byte order mark. It does not check whether UTF-8 input is valid. */
-export async function* toUtf8(input: AsyncIterable<Uint8Array>, name = 'the input'): AsyncGenerator<Uint8Array> {
+/**
+ * Converts a stream to UTF-8 without a byte order mark. It does not check whether UTF-8 input is
+ * valid.
+ */
+export async function* toUtf8(
+  input: AsyncIterable<Uint8Array>,
+  name = 'the input',
+): AsyncGenerator<Uint8Array> {
   let decoder: TextDecoder | undefined
   for await (const {chunk, isFirst} of withWholeStart(input)) {
     const encoding = isFirst ? encodingOf(chunk) : undefined
@@ -56,7 +73,8 @@ export async function* toUtf8(input: AsyncIterable<Uint8Array>, name = 'the inpu
   if (decoder) decodeUtf16(decoder, undefined, name)
 }
 
-const startsWithMark = ([first, second, third]: Uint8Array) => first === 0xef && second === 0xbb && third === 0xbf
+const startsWithMark = ([first, second, third]: Uint8Array) =>
+  first === 0xef && second === 0xbb && third === 0xbf
 
 /** Joins the first chunks until they have the three bytes of a byte order mark. */
 async function* withWholeStart(input: AsyncIterable<Uint8Array>) {
@@ -66,8 +84,10 @@ async function* withWholeStart(input: AsyncIterable<Uint8Array>) {
       yield {chunk, isFirst: false}
       continue
     }
+
     start = start.length > 0 ? Buffer.concat([start, chunk]) : chunk
     if (start.length < 3) continue
+
     yield {chunk: start, isFirst: true}
     start = undefined
   }

@@ -15,14 +15,20 @@ export const ExitCode = {
   Different: 10,
 } as const
 
-/** An expected failure, with a message for the user and a hint what to do next. It has no stack trace. */
+/**
+ * An expected failure, with a message for the user and a hint what to do next. It has no stack
+ * trace.
+ */
 export class CliError extends Error {
   readonly exitCode: number
   hint?: string
   /** A partial result, printed with --json despite the failure. */
   readonly result?: unknown
 
-  constructor(message: string, options: {exitCode?: number; hint?: string; cause?: unknown; result?: unknown} = {}) {
+  constructor(
+    message: string,
+    options: {exitCode?: number; hint?: string; cause?: unknown; result?: unknown} = {},
+  ) {
     super(message, {cause: options.cause})
     this.name = 'CliError'
     this.exitCode = options.exitCode ?? ExitCode.Failed
@@ -51,9 +57,13 @@ export class NotFoundError extends CliError {
   }
 }
 
-export const isDenied = (error: unknown): boolean => error instanceof CliError && error.exitCode === ExitCode.Auth
+export const isDenied = (error: unknown): boolean =>
+  error instanceof CliError && error.exitCode === ExitCode.Auth
 
-/** Ends the command with an exit code that is its result, such as that of another program. No error is printed. */
+/**
+ * Ends the command with an exit code that is its result, such as that of another program. No error
+ * is printed.
+ */
 export class Exit extends Error {
   readonly exitCode: number
   /** Printed with --json. */
@@ -67,7 +77,8 @@ export class Exit extends Error {
 }
 
 /** The hint for messages that are too large. */
-export const PAYLOAD_HINT = 'maximum payload exceeded: the limit is max_payload in the configuration of the server'
+export const PAYLOAD_HINT =
+  'maximum payload exceeded: the limit is max_payload in the configuration of the server'
 
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i
@@ -103,28 +114,41 @@ const FILE_PROBLEMS: Record<string, string> = {
 }
 
 /**
- * Describes expected errors. Those of nats.js are identified by name, so that the client library need not be loaded.
+ * Describes expected errors. Those of nats.js are identified by name, so that the client library
+ * need not be loaded.
  */
 function describeExpected(error: Thrown): Described | undefined {
   const {name, message, cause, code, path, syscall, subject = ''} = error
   const {Auth, Failed, NoResponders, Timeout, Unreachable, Usage} = ExitCode
+
   // main.cjs has its own copy of the class.
   if (name === 'UsageError') {
     const {detail, hint, exitCode} = error as UsageError
     return {message: detail, hint, exitCode}
   }
+
   if (error instanceof CliError) return {message, hint: error.hint, exitCode: error.exitCode}
   if (name === 'RequestError') {
     if (cause instanceof Error) return describeError(cause)
     const isLost = message === 'connection disconnected'
-    return {message: isLost ? 'the connection was lost before the server answered' : message, exitCode: Unreachable}
+    return {
+      message: isLost ? 'the connection was lost before the server answered' : message,
+      exitCode: Unreachable,
+    }
   }
+
   if (name === 'InvalidArgumentError' && message.includes('max_payload')) {
-    return {message: 'the message is larger than the server allows', hint: PAYLOAD_HINT, exitCode: Failed}
+    return {
+      message: 'the message is larger than the server allows',
+      hint: PAYLOAD_HINT,
+      exitCode: Failed,
+    }
   }
   // The server does not validate headers of other clients.
-  if (name === 'InvalidArgumentError' && message.startsWith("'header'"))
+  if (name === 'InvalidArgumentError' && message.startsWith("'header'")) {
     return {message: `a message has invalid headers: ${message}`, exitCode: Failed}
+  }
+
   switch (name) {
     case 'ExitPromptError':
     case 'AbortPromptError':
@@ -140,7 +164,8 @@ function describeExpected(error: Thrown): Described | undefined {
     }
     case 'AuthorizationError':
     case 'UserAuthenticationExpiredError': {
-      const hint = 'check the credentials; `nats context explain` shows which are used and where they come from'
+      const hint =
+        'check the credentials; `nats context explain` shows which are used and where they come from'
       return {message: message.toLowerCase(), hint, exitCode: Auth}
     }
     case 'NoResponders':
@@ -154,27 +179,35 @@ function describeExpected(error: Thrown): Described | undefined {
     case 'DrainingConnectionError':
       return {message, exitCode: Unreachable}
   }
+
   if (isOutOfFiles(error)) {
     const hint = 'raise the limit (ulimit -n), or request less at once'
     return {message: 'too many files and connections are open', hint, exitCode: Failed}
   }
+
   if (code === 'ENOSPC') return {message: `no space left on the disk: ${message}`, exitCode: Failed}
   if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) {
     const problem = FILE_PROBLEMS[`${syscall} ${code}`] ?? FILE_PROBLEMS[code]
     return {message: path && problem ? `${quote(path)} ${problem}` : message, exitCode: Failed}
   }
+
   return undefined
 }
 
 /**
- * Converts anything thrown into an error to print. An unexpected error is a bug: exit code 1 with a stack trace.
- * Secrets are masked.
+ * Converts anything thrown into an error to print. An unexpected error is a bug: exit code 1 with a
+ * stack trace. Secrets are masked.
  */
 export function describeError(thrown: unknown): Described {
   const error = (thrown instanceof Error ? thrown : new Error(String(thrown))) as Thrown
   const unexpected = {message: error.message, exitCode: ExitCode.Failed, stack: error.stack}
   const {message, hint, exitCode, stack}: Described = describeExpected(error) ?? unexpected
-  return {message: forDisplay(message), hint: hint && forDisplay(hint), exitCode, stack: stack && forDisplay(stack)}
+  return {
+    message: forDisplay(message),
+    hint: hint && forDisplay(hint),
+    exitCode,
+    stack: stack && forDisplay(stack),
+  }
 }
 
 /** Masks secrets and shortens long lines. */

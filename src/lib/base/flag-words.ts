@@ -1,10 +1,17 @@
 import {cut, isSecretName} from './secrets.ts'
 
 /** The parts of a flag's declaration that are needed to skip it. */
-export type FlagShape = {type: 'boolean' | 'option'; char?: string; aliases?: string[]; allowNo?: boolean}
+export type FlagShape = {
+  type: 'boolean' | 'option'
+  char?: string
+  aliases?: string[]
+  allowNo?: boolean
+}
 
 /** Flags by their written form: `--server`, `-s`, `--no-tlsfirst`. */
-export function flagTable(flags: {[name: string]: FlagShape}): Map<string, FlagShape & {name: string}> {
+export function flagTable(flags: {
+  [name: string]: FlagShape
+}): Map<string, FlagShape & {name: string}> {
   const table = new Map<string, FlagShape & {name: string}>()
   for (const [name, flag] of Object.entries(flags)) {
     for (const long of [name, ...(flag.aliases ?? [])]) {
@@ -22,17 +29,34 @@ export function flagWord(word: string): {written: string; attached: boolean} {
   return {written: word.split('=', 1)[0]!, attached: word.includes('=')}
 }
 
-/** Flags whose value may contain a secret. If it contains spaces, the next words may belong to it. */
-const SECRET_FLAGS = new Set(['password', 'token', 'user', 'seed', 'jwt', 'nkey', 'creds', 'server', 'socks-proxy'])
+/**
+ * Flags whose value may contain a secret. If it contains spaces, the next words may belong to it.
+ */
+const SECRET_FLAGS = new Set([
+  'password',
+  'token',
+  'user',
+  'seed',
+  'jwt',
+  'nkey',
+  'creds',
+  'server',
+  'socks-proxy',
+])
 export const isSecretFlag = (name: string): boolean => SECRET_FLAGS.has(name) || isSecretName(name)
 
 /** The name of an unknown flag without an attached secret: `--passwordSECRET`. */
 export function shownFlag(written: string): string {
-  const glued = [...SECRET_FLAGS].find((name) => written.startsWith(`--${name}`) && written !== `--${name}`)
+  const glued = [...SECRET_FLAGS].find(
+    (name) => written.startsWith(`--${name}`) && written !== `--${name}`,
+  )
   return glued ? `--${glued}…` : cut(written, 50)
 }
 
-/** The closest known word with at most two typing errors (one for short words), or one that begins with `word`. */
+/**
+ * The closest known word with at most two typing errors (one for short words), or one that begins
+ * with `word`.
+ */
 export function nearest(word: string, known: string[]): string | undefined {
   const ranked = known
     .filter((name) => Math.abs(name.length - word.length) <= 2)
@@ -60,4 +84,6 @@ export const words = (id: string): string => id.replaceAll(':', ' ')
 
 /** The examples of a command, whose declarations are oclif templates. */
 export const examples = ({id, examples}: {id: string; examples: string[]}): string[] =>
-  examples.map((text) => text.replaceAll('<%= config.bin %>', 'nats').replaceAll('<%= command.id %>', words(id)))
+  examples.map((text) =>
+    text.replaceAll('<%= config.bin %>', 'nats').replaceAll('<%= command.id %>', words(id)),
+  )

@@ -1,6 +1,7 @@
 /**
- * A whole number of any size: a number if that is exact, otherwise a bigint. The server's sequences and limits have 64
- * bits, numbers only 53. Each value has a single representation, so `===` works; `<` and `>` work between both types.
+ * A whole number of any size: a number if that is exact, otherwise a bigint. The server's sequences
+ * and limits have 64 bits, numbers only 53. Each value has a single representation, so `===` works;
+ * `<` and `>` work between both types.
  */
 export type Integer = number | bigint
 
@@ -20,14 +21,16 @@ export function parseInteger(text: string): Integer | undefined {
   return Number.isSafeInteger(number) ? number : toInteger(BigInt(text))
 }
 
-export const isInteger = (value: unknown): value is Integer => typeof value === 'bigint' || Number.isInteger(value)
+export const isInteger = (value: unknown): value is Integer =>
+  typeof value === 'bigint' || Number.isInteger(value)
 
 /** The value of a numeric field in a response, or 0. */
 export const readInteger = (value: unknown): Integer => (isInteger(value) ? value : 0)
 
 export function plus(a: Integer, b: Integer): Integer {
   // Numbers are much faster than bigints, and this runs for every message read.
-  const sum = Number.isSafeInteger(a) && Number.isSafeInteger(b) ? Number(a) + Number(b) : Number.NaN
+  const sum =
+    Number.isSafeInteger(a) && Number.isSafeInteger(b) ? Number(a) + Number(b) : Number.NaN
   return Number.isSafeInteger(sum) ? sum : toInteger(BigInt(a) + BigInt(b))
 }
 
@@ -59,13 +62,18 @@ export function smallest(values: Iterable<number>, most = Infinity): number {
 }
 
 /** The growth of a counter per second; undefined if the counter was reset or no time passed. */
-export function perSecond(count: Integer, before: Integer, milliseconds: number): number | undefined {
+export function perSecond(
+  count: Integer,
+  before: Integer,
+  milliseconds: number,
+): number | undefined {
   const grown = Number(minus(count, before))
   return grown >= 0 && milliseconds > 0 ? grown / (milliseconds / 1000) : undefined
 }
 
 /**
- * Returns a function that takes the current value of a counter and returns its growth per second since the last call.
+ * Returns a function that takes the current value of a counter and returns its growth per second
+ * since the last call.
  */
 export function growth(): (count: Integer, now?: number) => number | undefined {
   let last: {count: Integer; at: number} | undefined

@@ -10,7 +10,8 @@ const isDigit = (code: number) => code >= 48 && code <= 57
 function hasLong(text: string): boolean {
   for (let i = 15; i < text.length; i += 16) {
     if (!isDigit(text.charCodeAt(i))) continue
-    let [first, last] = [i, i]
+    let first = i
+    let last = i
     while (isDigit(text.charCodeAt(first - 1))) first--
     while (isDigit(text.charCodeAt(last + 1))) last++
     if (last - first >= 15) return true
@@ -19,8 +20,8 @@ function hasLong(text: string): boolean {
 }
 
 /**
- * Parses JSON like JSON.parse, but keeps large whole numbers exact as bigints (see Integer). Texts without them are
- * parsed at the speed of JSON.parse.
+ * Parses JSON like JSON.parse, but keeps large whole numbers exact as bigints (see Integer). Texts
+ * without them are parsed at the speed of JSON.parse.
  *
  * @throws SyntaxError for invalid JSON
  */

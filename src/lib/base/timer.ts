@@ -1,18 +1,24 @@
 /** The maximum of Node's timers: 24.8 days. Longer ones fire after 1 ms. */
 export const MAX_TIMER_MS = 2 ** 31 - 1
 
-/** Calls `act` after any number of milliseconds. @returns a function that cancels it */
+/**
+ * Calls `act` after any number of milliseconds.
+ *
+ * @returns a function that cancels it
+ */
 export function after(ms: number, act: () => void): () => void {
   const end = performance.now() + ms
   let timer: NodeJS.Timeout
   const wait = (left: number) => {
     timer = setTimeout(look, Math.min(Math.ceil(left), MAX_TIMER_MS))
   }
+
   const look = () => {
     const left = end - performance.now()
     if (left < 1) act()
     else wait(left)
   }
+
   wait(ms)
   return () => clearTimeout(timer)
 }
@@ -25,10 +31,12 @@ export function after(ms: number, act: () => void): () => void {
 export function delay(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason)
+
     const aborted = () => {
       cancel()
       reject(signal!.reason)
     }
+
     const cancel = after(ms, () => {
       signal?.removeEventListener('abort', aborted)
       resolve()

@@ -26,13 +26,16 @@ const UNITS = Object.keys(NANOSECONDS).join('|')
 const DURATION = new RegExp(`^([+-]?)((?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:${UNITS}))+$`)
 const PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNITS})`, 'g')
 
-/** Parses `1h30m`, `500ms`, `1.5s` or `2d` exactly, in nanoseconds. As in Go, only 0 needs no unit. */
+/**
+ * Parses `1h30m`, `500ms`, `1.5s` or `2d` exactly, in nanoseconds. As in Go, only 0 needs no unit.
+ */
 export function parseNanoseconds(text: string): Integer | undefined {
   if (text === '0') return 0
   if (!DURATION.test(text)) return undefined
   let total = 0n
-  for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(PART))
+  for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(PART)) {
     total += (BigInt(whole + fraction) * NANOSECONDS[unit]!) / 10n ** BigInt(fraction.length)
+  }
   return toInteger(text.startsWith('-') ? -total : total)
 }
 
@@ -42,7 +45,10 @@ const WRITTEN = ['d', 'h', 'm', 's', 'ms', 'us', 'ns'] as const
 export const GO_UNITS = WRITTEN.slice(1)
 
 /** Formats nanoseconds without loss: `1d12h`, `1m30s`, `1s500ms`, `0s`. */
-export function formatNanoseconds(nanoseconds: Integer, units: readonly (typeof WRITTEN)[number][] = WRITTEN): string {
+export function formatNanoseconds(
+  nanoseconds: Integer,
+  units: readonly (typeof WRITTEN)[number][] = WRITTEN,
+): string {
   let left = BigInt(nanoseconds)
   const parts = units.map((unit) => {
     const amount = left / NANOSECONDS[unit]!
@@ -66,9 +72,11 @@ const MAX_POWER = 30
 export function parseCount(text: string): Integer | undefined {
   const match = /^(\d+)(?:\.(\d+))?(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text)
   if (!match) return undefined
+
   const [, whole = '', fraction = '', exponent = '0', suffix = ''] = match
   const power = Number(exponent) + COUNT_POWER[suffix.toLowerCase()]!
   if (power > MAX_POWER) return undefined
+
   const scaled = BigInt(whole + fraction) * 10n ** BigInt(power)
   const divisor = 10n ** BigInt(fraction.length)
   return scaled % divisor === 0n ? toInteger(scaled / divisor) : undefined
@@ -76,15 +84,18 @@ export function parseCount(text: string): Integer | undefined {
 
 /** Like parseCount, but accepts fractions: `0.5`, `1.2345k`. */
 export function parseDecimal(text: string): number | undefined {
-  const [, digits, exponent = '0', suffix = ''] = /^(\d+(?:\.\d+)?)(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text) ?? []
-  return digits === undefined ? undefined : Number(`${digits}e${Number(exponent) + COUNT_POWER[suffix.toLowerCase()]!}`)
+  const [, digits, exponent = '0', suffix = ''] =
+    /^(\d+(?:\.\d+)?)(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text) ?? []
+  return digits === undefined
+    ? undefined
+    : Number(`${digits}e${Number(exponent) + COUNT_POWER[suffix.toLowerCase()]!}`)
 }
 
 const BYTE_POWER: Record<string, number> = {'': 0, k: 1, m: 2, g: 3, t: 4, p: 5}
 
 /**
- * Parses `512`, `10k`, `1Gi`, `1MB` or `1.5GiB` in bytes, rounded. All suffixes are powers of 1024, as in the Go client
- * and in server configurations.
+ * Parses `512`, `10k`, `1Gi`, `1MB` or `1.5GiB` in bytes, rounded. All suffixes are powers of 1024,
+ * as in the Go client and in server configurations.
  */
 export function parseBytes(text: string): Integer | undefined {
   const match = /^(-?)(\d+)(?:\.(\d+))?\s*(?:([kmgtp])i?b?|b)?$/i.exec(text)
@@ -96,20 +107,23 @@ export function parseBytes(text: string): Integer | undefined {
   return toInteger(sign ? -rounded : rounded)
 }
 
-const TIME = /^(\d{4})[-:](\d\d)[-:](\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:?\d\d)?)?$/i
+const TIME =
+  /^(\d{4})[-:](\d\d)[-:](\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:?\d\d)?)?$/i
 
 /**
- * Parses a time and returns it in RFC 3339 and UTC, exact to the nanosecond. Accepts `2026-01-02T03:04:05Z`, other
- * zones, a space instead of the T, and omitted seconds or time. Without a zone it is local time. The date may contain
- * colons, as in prompts of the Go client.
+ * Parses a time and returns it in RFC 3339 and UTC, exact to the nanosecond. Accepts
+ * `2026-01-02T03:04:05Z`, other zones, a space instead of the T, and omitted seconds or time.
+ * Without a zone it is local time. The date may contain colons, as in prompts of the Go client.
  *
  * @returns undefined for other text and invalid dates
  */
 export function toRfc3339(text: string): string | undefined {
   const match = TIME.exec(text)
   if (!match) return undefined
+
   const [, year, month, day, hour = '00', minute = '00', second = '00', fraction, zone = ''] = match
   const date = `${year}-${month}-${day}`
+
   // Date would accept February 30 as a day in March.
   if (new Date(`${date}T00:00Z`).getUTCDate() !== Number(day)) return undefined
   const time = new Date(`${date}T${hour}:${minute}:${second}${zone.toUpperCase()}`)
@@ -126,13 +140,15 @@ export function parseTime(text: string): Date | undefined {
 /** Formats nanoseconds since the epoch as RFC 3339. */
 export function nanoTime(time: bigint): string {
   const fraction = ((time % SECOND) + SECOND) % SECOND
-  const seconds = new Date(Number((time - fraction) / SECOND) * 1000).toISOString().slice(0, -'.000Z'.length)
+  const seconds = new Date(Number((time - fraction) / SECOND) * 1000)
+    .toISOString()
+    .slice(0, -'.000Z'.length)
   return `${seconds}.${String(fraction).padStart(9, '0')}Z`
 }
 
 /**
- * The reverse of nanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone begin at midnight in
- * UTC.
+ * The reverse of nanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone
+ * begin at midnight in UTC.
  */
 export function parseNanoTime(text: string): bigint | undefined {
   const time = toRfc3339(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text)

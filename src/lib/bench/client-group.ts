@@ -43,7 +43,10 @@ export interface ClientGroup {
   /** Prepares a run, so that no early message of another client is missed. */
   prepare(order: RunOrder): Promise<void>
   run(time: RunTime): Promise<GroupReport>
-  /** Passes the number of messages that each publisher sent to the clients, when all publishers are done. */
+  /**
+   * Passes the number of messages that each publisher sent to the clients, when all publishers are
+   * done.
+   */
   reportPublished(published: Map<number, number>): void
   stop(): void
   close(): Promise<void>
@@ -66,15 +69,20 @@ export async function prepareAll(
   const roles = assignRoles(plan)
   new Float64Array(counters).fill(0)
   new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))
-  await Promise.all(crews.map((crew) => crew.prepare({...createRunOrder(possible, number, roles), shift})))
+  await Promise.all(
+    crews.map((crew) => crew.prepare({...createRunOrder(possible, number, roles), shift})),
+  )
 }
 
 /** Waits for all crews. If one fails, closes the others and throws its error. */
 export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): Promise<C[]> {
   const outcomes = await Promise.allSettled(starting)
   const failed = outcomes.find((outcome) => outcome.status === 'rejected')
-  const crews = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
+  const crews = outcomes.flatMap((outcome) =>
+    outcome.status === 'fulfilled' ? [outcome.value] : [],
+  )
   if (!failed) return crews
+
   await Promise.all(crews.map((crew) => crew.close()))
   throw failed.reason
 }
@@ -111,12 +119,20 @@ export class LocalGroup implements ClientGroup {
     const crew = new LocalGroup(options, events)
     const pool = new MessagePool(options.pool)
     const {warn} = events
+
     try {
       for (const member of options.members) {
         const client = await BenchClient.open(options.settings, warn)
-        const workload = await kinds[options.plan.kind].workload({...options, member, client, pool, warn})
+        const workload = await kinds[options.plan.kind].workload({
+          ...options,
+          member,
+          client,
+          pool,
+          warn,
+        })
         crew.clients.push({member, client, workload})
       }
+
       // The server must have the subscriptions before anything is sent.
       await Promise.all(crew.clients.map(({client}) => client.connection.flush()))
       return crew
@@ -132,6 +148,7 @@ export class LocalGroup implements ClientGroup {
     const cancelled = this.cancel.signal
     const published = deferred<Map<number, number>>()
     this.reportPublished = published.resolve
+
     const counters = new Float64Array(this.options.counters)
     for (const {member, client, workload} of this.clients) {
       const tally = new Tally(counters, member.client)
@@ -149,19 +166,25 @@ export class LocalGroup implements ClientGroup {
     const before = performance.eventLoopUtilization()
     const reports = await Promise.all(this.clients.map((client) => this.runOne(client, time)))
     delay.disable()
+
     const {utilization} = performance.eventLoopUtilization(before)
     const p99 = delay.percentile(99) / 1e6
+
     // Summarizing latencies takes a while, which would delay other clients of this thread.
     const clients = reports.map((report) => report())
     return {clients, load: {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}}
   }
 
-  private async runOne({member, client, workload}: RunningClient, time: RunTime): Promise<() => ClientReport> {
+  private async runOne(
+    {member, client, workload}: RunningClient,
+    time: RunTime,
+  ): Promise<() => ClientReport> {
     const run = client.run!
     const {tally, cancelled} = run
     const before = client.reconnects
     let failure: Described | undefined
     run.begin(time)
+
     try {
       // The run may have been cancelled before its start.
       if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
@@ -170,6 +193,7 @@ export class LocalGroup implements ClientGroup {
       failure = describeError(error)
       this.events.failed(member.client, failure)
     }
+
     run.finish()
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - before
@@ -203,7 +227,10 @@ export const sendEvents = (send: (message: EventMessage) => void): GroupEvents =
   published: (client, messages) => send({say: 'published', client, messages}),
 })
 
-/** All messages from a crew in another thread or on another machine: events, and an answer to each order. */
+/**
+ * All messages from a crew in another thread or on another machine: events, and an answer to each
+ * order.
+ */
 export type CrewMessage =
   | EventMessage
   | {say: 'broken'; why: Described}

@@ -13,7 +13,10 @@ import {clock, Pace, whenAborted} from './clock.ts'
 import type {RunTime, Share} from './plan.ts'
 import type {Tally} from './tally.ts'
 
-/** Maximum time to close a connection. All counted messages have been sent, and ^C should end a benchmark soon. */
+/**
+ * Maximum time to close a connection. All counted messages have been sent, and ^C should end a
+ * benchmark soon.
+ */
 const CLOSE_MS = 200
 /** How long a run waits for unfinished work after its end. */
 const SETTLE_MS = 300
@@ -46,7 +49,9 @@ export class ClientRun {
     const {share, tally, signal} = this
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     tally.started ||= start
-    if (duration !== undefined) this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.stop())
+    if (duration !== undefined) {
+      this.cancelTimer = after(Math.max(0, start + duration - clock()), () => this.stop())
+    }
   }
 
   private stop(): void {
@@ -68,7 +73,10 @@ export class ClientRun {
     return clock() - this.endedAt > SETTLE_MS
   }
 
-  /** Waits for `work`, whether it succeeds or not. After the end of the run it waits only a short time. */
+  /**
+   * Waits for `work`, whether it succeeds or not. After the end of the run it waits only a short
+   * time.
+   */
   settle(work: Promise<unknown>): Promise<void> {
     const {signal} = this
     return new Promise((resolve) => {
@@ -78,9 +86,11 @@ export class ClientRun {
         clearTimeout(timer)
         resolve()
       }
+
       const over = () => {
         timer = setTimeout(done, Math.max(0, SETTLE_MS - (clock() - this.endedAt)))
       }
+
       work.then(done, done)
       if (signal.aborted) over()
       else signal.addEventListener('abort', over)
@@ -99,12 +109,15 @@ export class BenchClient {
   readonly connection: NatsConnection
   readonly api: JetStreamApi
   /**
-   * Rejects when the client cannot continue: the connection is lost for good, permission is denied, or `fail` is
-   * called.
+   * Rejects when the client cannot continue: the connection is lost for good, permission is denied,
+   * or `fail` is called.
    */
   readonly failed: Promise<never>
   readonly fail: (error: unknown) => void
-  /** A permissions violation. After it, a PONG no longer confirms that the server accepted the messages before it. */
+  /**
+   * A permissions violation. After it, a PONG no longer confirms that the server accepted the
+   * messages before it.
+   */
   refusal: Error | undefined
   reconnects = 0
   isConnected = true
@@ -114,12 +127,22 @@ export class BenchClient {
   private reconnected = deferred<void>()
   private readonly stopWatching: () => void
 
-  private constructor(connection: NatsConnection, settings: Settings, {failed, fail}: ReturnType<typeof failure>) {
+  private constructor(
+    connection: NatsConnection,
+    settings: Settings,
+    {failed, fail}: ReturnType<typeof failure>,
+  ) {
     this.connection = connection
     this.failed = failed
     this.fail = fail
     const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-    this.api = new JetStreamApi(connection, {domain: domain?.value, prefix: prefix?.value, timeout: timeout.value})
+
+    this.api = new JetStreamApi(connection, {
+      domain: domain?.value,
+      prefix: prefix?.value,
+      timeout: timeout.value,
+    })
+
     this.stopWatching = watchLife(connection, {
       lost: () => {
         this.isConnected = false
@@ -140,13 +163,20 @@ export class BenchClient {
       if (client) client.refusal ??= error
       life.fail(error)
     }
-    client = new BenchClient(await openConnection(settings, {warn, lost: life.fail, refused}), settings, life)
+
+    client = new BenchClient(
+      await openConnection(settings, {warn, lost: life.fail, refused}),
+      settings,
+      life,
+    )
     return client
   }
 
   /** Resolves when the client is connected, or `run` is over. */
   async whenConnected(run?: ClientRun): Promise<void> {
-    if (!this.isConnected) await Promise.race([this.reconnected, ...(run ? [whenAborted(run.signal)] : [])])
+    if (!this.isConnected) {
+      await Promise.race([this.reconnected, ...(run ? [whenAborted(run.signal)] : [])])
+    }
   }
 
   send(operations: Buffer): void {
@@ -155,7 +185,12 @@ export class BenchClient {
 
   /** Receives the messages on a subject, without creating an object for each. */
   receive(subject: string, receiver: Receiver<void>, options?: {queue: string}): Subscription {
-    return tapSubscription(this.connection, subject, Object.assign(receiver, {error: this.fail}), options)
+    return tapSubscription(
+      this.connection,
+      subject,
+      Object.assign(receiver, {error: this.fail}),
+      options,
+    )
   }
 
   /** Receives replies on the subjects below a new inbox. Returns the inbox. */

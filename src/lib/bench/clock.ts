@@ -1,6 +1,9 @@
 import {MAX_TIMER_MS} from '../base/timer.ts'
 
-/** The difference between performance.now(), which starts with the thread, and the clock of the machine. */
+/**
+ * The difference between performance.now(), which starts with the thread, and the clock of the
+ * machine.
+ */
 function offsetToMachine(): number {
   let best = {gap: Infinity, offset: 0}
   for (let i = 0; i < 20; i++) {
@@ -14,7 +17,10 @@ function offsetToMachine(): number {
 
 const OFFSET = offsetToMachine()
 
-/** On agents: by how many milliseconds the coordinator's clock is ahead of the clock of this machine. */
+/**
+ * On agents: by how many milliseconds the coordinator's clock is ahead of the clock of this
+ * machine.
+ */
 let shift = 0
 
 /** Milliseconds of a monotonic clock that all processes of this machine share. */
@@ -23,7 +29,11 @@ export const machineClock = (): number => performance.now() + OFFSET
 /** The clock of a benchmark: `machineClock`, or on agents the clock of the coordinator. */
 export const clock = (): number => performance.now() + OFFSET + shift
 
-/** Uses the clock of another machine in this thread. @param ms by how much that clock is ahead */
+/**
+ * Uses the clock of another machine in this thread.
+ *
+ * @param ms by how much that clock is ahead
+ */
 export function shiftClock(ms: number): void {
   shift = ms
 }
@@ -48,11 +58,13 @@ export const pause = (ms: number, signal: AbortSignal): Promise<void> => until(c
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     if (signal.aborted) return resolve()
+
     const end = () => {
       clearTimeout(timer)
       signal.removeEventListener('abort', end)
       resolve()
     }
+
     const timer = setTimeout(end, Math.min(Math.max(ms, 1), MAX_TIMER_MS))
     signal.addEventListener('abort', end)
   })
@@ -64,8 +76,9 @@ export const whenAborted = (signal: AbortSignal): Promise<void> =>
   })
 
 /**
- * The schedule of messages at a rate (open loop): a late client does not shift the times of later messages. The first
- * message is due after an interval, so that a run takes as long as the rate says. Clients are spread over the interval.
+ * The schedule of messages at a rate (open loop): a late client does not shift the times of later
+ * messages. The first message is due after an interval, so that a run takes as long as the rate
+ * says. Clients are spread over the interval.
  */
 export class Pace {
   private readonly start: number

@@ -24,7 +24,9 @@ type Options = BenchOptions & ReportFlags & AgentFlags
 /** Time to report the results after an interruption, even on a busy machine. */
 const GRACE_MS = 10_000
 
-/** The base of benchmark commands: creates a plan from the flags, runs it and reports the result. */
+/**
+ * The base of benchmark commands: creates a plan from the flags, runs it and reports the result.
+ */
 export abstract class BenchCommand extends NatsCommand {
   private progress: ProgressView | undefined
 
@@ -35,7 +37,11 @@ export abstract class BenchCommand extends NatsCommand {
   }
 
   /** @param words the flags and the subject, for agents */
-  protected async bench(kind: BenchKindName, options: Options, words: string[] = []): Promise<BenchmarkResult> {
+  protected async bench(
+    kind: BenchKindName,
+    options: Options,
+    words: string[] = [],
+  ): Promise<BenchmarkResult> {
     this.finishChanges()
     const payload = readPayload(options)
     const plan = createPlan(kind, options, payload?.length)
@@ -46,11 +52,18 @@ export abstract class BenchCommand extends NatsCommand {
     const {runBench} = await import('./engine.ts')
     const host = await this.host(options)
     host.agents?.checkClients(assignRoles(plan).length)
+
     const announcement = await this.announcePlans([plan], options)
     for (const line of startLines(plan)) this.notice(line)
     if (options.progress !== false) this.progress = await progressView(plan)
-    const observer = {...this.progress, gathered: (agents: AgentFacts[]) => this.reportAgents(agents)}
-    const {result, failure} = await runBench({plan, payload, words}, {...host, announcement, observer})
+    const observer = {
+      ...this.progress,
+      gathered: (agents: AgentFacts[]) => this.reportAgents(agents),
+    }
+    const {result, failure} = await runBench(
+      {plan, payload, words},
+      {...host, announcement, observer},
+    )
     for (const warning of result.warnings) this.warn(warning)
     const {renderResult} = await import('./report/text.ts')
     this.log(() => renderResult(result))
@@ -62,21 +75,40 @@ export abstract class BenchCommand extends NatsCommand {
   protected async host(flags: AgentFlags = {}): Promise<EngineEnvironment> {
     this.grace = GRACE_MS
     const agents = await this.findAgents(flags)
-    const [connection, settings, api] = await Promise.all([this.connect(), this.settings(), this.jetstream()])
+    const [connection, settings, api] = await Promise.all([
+      this.connect(),
+      this.settings(),
+      this.jetstream(),
+    ])
+
     const {version} = this.config
     const command = commandLine(this.ctor.id, this.argv, globalFlags)
-    return {settings, connection, api, agents, warn: this.warn, signal: this.interrupt, version, command}
+    return {
+      settings,
+      connection,
+      api,
+      agents,
+      warn: this.warn,
+      signal: this.interrupt,
+      version,
+      command,
+    }
   }
 
-  private async findAgents({agents, 'control-context': context}: AgentFlags): Promise<EngineEnvironment['agents']> {
+  private async findAgents({
+    agents,
+    'control-context': context,
+  }: AgentFlags): Promise<EngineEnvironment['agents']> {
     if (agents === undefined) {
       if (context !== undefined) throw new UsageError('--control-context needs --agents')
       return undefined
     }
+
     const {Agents, parseAgents} = await import('./agent/agents.ts')
     const selection = parseAgents(agents)
     const connection = await (context === undefined ? this.connect() : this.connectTo(context))
     const {timeout} = await this.settings()
+
     return new Agents(selection, {
       connection,
       timeout: timeout.value,
@@ -95,7 +127,8 @@ export abstract class BenchCommand extends NatsCommand {
   }
 
   /**
-   * Announces what benchmarks do to data that no benchmark created. Purging that needs --force without a terminal.
+   * Announces what benchmarks do to data that no benchmark created. Purging that needs --force
+   * without a terminal.
    *
    * @throws as announceLoss
    */
@@ -108,7 +141,10 @@ export abstract class BenchCommand extends NatsCommand {
   }
 }
 
-/** The base of commands that run one kind of benchmark. The ID of the command names the kind: `bench:js:consume`. */
+/**
+ * The base of commands that run one kind of benchmark. The ID of the command names the kind:
+ * `bench:js:consume`.
+ */
 export abstract class KindCommand extends BenchCommand {
   async run(): Promise<BenchmarkResult> {
     const {args, flags, raw} = await this.parse(this.ctor)
@@ -117,8 +153,16 @@ export abstract class KindCommand extends BenchCommand {
   }
 }
 
-/** The command line without global flags, which can contain secrets. @param id such as `bench:js:consume` */
-export function commandLine(id: string, argv: string[], globals: {[name: string]: FlagShape}): string {
+/**
+ * The command line without global flags, which can contain secrets.
+ *
+ * @param id such as `bench:js:consume`
+ */
+export function commandLine(
+  id: string,
+  argv: string[],
+  globals: {[name: string]: FlagShape},
+): string {
   const table = flagTable(globals)
   const words = ['nats', ...id.split(':')]
   for (let i = 0; i < argv.length; i++) {
@@ -128,12 +172,16 @@ export function commandLine(id: string, argv: string[], globals: {[name: string]
     if (!flag) words.push(shellWord(word))
     else if (flag.type === 'option' && !attached) i++
   }
+
   return words.join(' ')
 }
 
 const MAX_LINES = 20
 
-/** Lines printed before a benchmark starts: `Starting … benchmark [clients=1, …]`, and a line for each client. */
+/**
+ * Lines printed before a benchmark starts: `Starting … benchmark [clients=1, …]`, and a line for
+ * each client.
+ */
 function startLines(plan: BenchmarkPlan): string[] {
   const {title} = kinds[plan.kind]
   const isMixed = plan.subscribers !== undefined
@@ -153,6 +201,7 @@ function startLines(plan: BenchmarkPlan): string[] {
 
 function taskOf({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
   if (kinds[kind].isEndless && count === Infinity) return 'hit control-c to stop'
+
   const verbs: {[role in ClientRole]?: string} = {
     publisher: 'publishing',
     putter: 'publishing',
@@ -160,6 +209,7 @@ function taskOf({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity):
     responder: 'answering',
     getter: 'trying to get',
   }
+
   const verb = verbs[role] ?? (getMeasuredClients(kind).share === 'pool' ? 'sharing' : 'expecting')
   return `${verb} ${count === Infinity ? 'messages' : counted(count, 'message')}`
 }
@@ -170,6 +220,7 @@ type ProgressView = BenchmarkObserver & {clear(): void}
 async function progressView(plan: BenchmarkPlan): Promise<ProgressView | undefined> {
   const createBar = await RateBar.forTerminal()
   if (!createBar) return undefined
+
   const total = countExpectedMessages(plan)
   let bar: RateBar | undefined
   const clear = () => bar?.clear()

@@ -15,24 +15,40 @@ const IDLE_MS = 30_000
  * @param payloadSize the size of the file of --payload
  * @throws UsageError that names the flag
  */
-export function createPlan(kind: BenchKindName, options: BenchOptions, payloadSize?: number): BenchmarkPlan {
+export function createPlan(
+  kind: BenchKindName,
+  options: BenchOptions,
+  payloadSize?: number,
+): BenchmarkPlan {
   const {subscribers, hasWildcards: wildcards, minSize, receives, settings} = kinds[kind]
   const {subject, multisubject, sleep, throughput} = options
   if (subject !== undefined) {
     checkSubject(subject, 'subject', {wildcards})
     if (wildcards && multisubject) checkSubject(`${subject}.*`, 'subject', {wildcards})
   }
+
   encodeHeaders(parseHeaders(options.header))
-  if (payloadSize !== undefined && options.size !== undefined)
+  if (payloadSize !== undefined && options.size !== undefined) {
     throw new UsageError('--size and --payload cannot be combined; the file is the whole body')
-  if (options['idle-timeout'] === 0) throw new UsageError('--idle-timeout must be more than 0, for example 30s')
+  }
+  if (options['idle-timeout'] === 0) {
+    throw new UsageError('--idle-timeout must be more than 0, for example 30s')
+  }
   if (throughput && sleep) throw new UsageError('--throughput and --sleep cannot be combined')
+
   const least = minSize?.(options) ?? 0
   const size = payloadSize ?? options.size ?? (receives ? 0 : SIZE)
-  if (size < least)
-    throw new UsageError(`--size must be at least ${least} bytes, because each message contains its number`)
-  if (least > 0 && payloadSize !== undefined)
-    throw new UsageError('--payload cannot be used, because each message contains its number; give --size')
+  if (size < least) {
+    throw new UsageError(
+      `--size must be at least ${least} bytes, because each message contains its number`,
+    )
+  }
+  if (least > 0 && payloadSize !== undefined) {
+    throw new UsageError(
+      '--payload cannot be used, because each message contains its number; give --size',
+    )
+  }
+
   const plan: BenchmarkPlan = {
     kind,
     subject,
@@ -57,9 +73,15 @@ export function createPlan(kind: BenchKindName, options: BenchOptions, payloadSi
 }
 
 function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: BenchOptions): void {
-  if (rate !== undefined && rate / clients < 1e-3)
-    throw new UsageError('--throughput is too low: each client would send less than one message in 15 minutes')
-  const flags = (['multisubjectmax', 'multisubjectrandomize'] as const).filter((flag) => given[flag])
+  if (rate !== undefined && rate / clients < 1e-3) {
+    throw new UsageError(
+      '--throughput is too low: each client would send less than one message in 15 minutes',
+    )
+  }
+
+  const flags = (['multisubjectmax', 'multisubjectrandomize'] as const).filter(
+    (flag) => given[flag],
+  )
   if (!multisubject && flags.length > 0) throw new UsageError(`--${flags[0]} needs --multisubject`)
 }
 
@@ -68,4 +90,6 @@ const NEW_STREAM_FLAGS = ['storage', 'replicas', 'maxbytes', 'dedupwindow', 'per
 
 /** The given flags that have no effect without --create. */
 export const unusedFlags = (kind: BenchKindName, options: BenchOptions): string[] =>
-  'create' in kinds[kind].flags && !options.create ? NEW_STREAM_FLAGS.filter((flag) => options[flag] !== undefined) : []
+  'create' in kinds[kind].flags && !options.create
+    ? NEW_STREAM_FLAGS.filter((flag) => options[flag] !== undefined)
+    : []

@@ -6,10 +6,22 @@ import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {goDuration} from '../output/human.ts'
 import type {Agents} from './agent/agents.ts'
-import {type ClientGroup, type GroupEvents, type GroupOptions, LocalGroup, prepareAll} from './client-group.ts'
+import {
+  type ClientGroup,
+  type GroupEvents,
+  type GroupOptions,
+  LocalGroup,
+  prepareAll,
+} from './client-group.ts'
 import {clock, sleep} from './clock.ts'
 import {type BenchmarkPlan, kinds} from './kinds/index.ts'
-import {type AgentFacts, type BenchmarkResult, describeEnvironment, type Run, serverFacts} from './result.ts'
+import {
+  type AgentFacts,
+  type BenchmarkResult,
+  describeEnvironment,
+  type Run,
+  serverFacts,
+} from './result.ts'
 import {assignRoles, getMeasuredClients, getRunDuration} from './shares.ts'
 import {sharedCounters} from './tally.ts'
 import {startHere} from './threads.ts'
@@ -31,7 +43,10 @@ const LEAD_MS = 50
 /** The same time if all clients run in this thread. */
 const LEAD_HERE_MS = 2
 const CHECK_INTERVAL_MS = 50
-/** A subscriber waits this many times longer for its first message: the publisher is started separately. */
+/**
+ * A subscriber waits this many times longer for its first message: the publisher is started
+ * separately.
+ */
 const FIRST_MESSAGE = 10
 
 /** The environment of a benchmark. */
@@ -77,13 +92,19 @@ type Task = {
 /** A result, and the error if the benchmark counts as failed. */
 export type BenchmarkOutcome = {result: BenchmarkResult; failure?: CliError}
 
-/** Returns the start time of a run. @param lead the maximum delay of a command to start */
+/**
+ * Returns the start time of a run.
+ *
+ * @param lead the maximum delay of a command to start
+ */
 type ScheduleRun = (lead: number) => Promise<number>
 
 /**
- * Runs one benchmark. Errors before the clients start are thrown, later ones are part of the outcome.
+ * Runs one benchmark. Errors before the clients start are thrown, later ones are part of the
+ * outcome.
  *
- * @param schedule chooses the start time of each run, so that several benchmarks can start at the same time
+ * @param schedule chooses the start time of each run, so that several benchmarks can start at the
+ *   same time
  */
 export async function runBench(
   task: Task,
@@ -93,7 +114,13 @@ export async function runBench(
   const {plan} = task
   const {settings, connection, api, announcement, warn, version, command, receiving} = host
   await host.agents?.find()
-  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.({plan, api, announcement, warn})) ?? {facts: {}}
+  const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.({
+    plan,
+    api,
+    announcement,
+    warn,
+  })) ?? {facts: {}}
+
   const bench = new Bench(task, host, setup, schedule)
   const started = new Date().toISOString()
   try {
@@ -102,6 +129,7 @@ export async function runBench(
     await bench.start()
     const runs = await bench.runAll()
     const {ending, agents} = bench
+
     const result: BenchmarkResult = {
       format: 'nats-bench/1',
       id: bench.id,
@@ -125,7 +153,9 @@ export async function runBench(
   }
 }
 
-/** Adds the duplicate window of a created stream, which the server chooses without --dedupwindow. */
+/**
+ * Adds the duplicate window of a created stream, which the server chooses without --dedupwindow.
+ */
 function withWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan {
   if (!plan.stream?.create || !stream) return plan
   return {...plan, stream: {...plan.stream, dedupWindow: Number(stream.duplicate_window)}}
@@ -150,6 +180,7 @@ class Bench {
     this.host = host
     this.setup = setup
     this.schedule = schedule
+
     this.options = {
       plan,
       payload,
@@ -183,20 +214,27 @@ class Bench {
         this.concludeIfPublished()
       },
     }
+
     const lost = ({host, lost}: AgentFacts) => {
       warn(`Agent ${host} was lost: ${lost}`)
       this.concludeIfPublished()
     }
-    this.crews = await (agents ? agents.start(words, options, {...events, lost}) : startHere(options, events))
+
+    this.crews = await (agents
+      ? agents.start(words, options, {...events, lost})
+      : startHere(options, events))
     observer?.gathered?.(this.agents)
   }
 
   async runAll(): Promise<Run[]> {
     const {warmup, repeat} = this.options.plan
     if (warmup) await this.runOnce(-1)
+
     const runs: Run[] = []
-    for (let number = 0; number < repeat && !this.ending && !this.hasLost; number++)
+    for (let number = 0; number < repeat && !this.ending && !this.hasLost; number++) {
       runs.push(await this.runOnce(number))
+    }
+
     this.ending ??= missingMessages(this.options.plan, this.setup, runs)
     return runs
   }
@@ -207,12 +245,16 @@ class Bench {
     await this.setup.beforeRun?.()
     this.published = new Map()
     await prepareAll(crews, options, number)
+
     const isHere = crews.every((crew) => crew instanceof LocalGroup)
     const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(crews.map((crew) => crew.lead ?? 0))
     const start = await this.schedule(lead)
     const started = new Date(Date.now() + start - clock()).toISOString()
-    const running = Promise.all(crews.map((crew) => crew.run({start, duration: getRunDuration(plan, number)})))
+    const running = Promise.all(
+      crews.map((crew) => crew.run({start, duration: getRunDuration(plan, number)})),
+    )
     host.observer?.begins?.(number)
+
     const timeline = await this.watch(running, start)
     const reports = await running
     host.observer?.ends?.()
@@ -220,7 +262,9 @@ class Bench {
     return {started, ...combineRun(plan, reports, this.agents), timeline, interrupted}
   }
 
-  /** Samples the progress of a run, and stops it when it is interrupted or nothing happens any more. */
+  /**
+   * Samples the progress of a run, and stops it when it is interrupted or nothing happens any more.
+   */
   private async watch(running: Promise<unknown>, start: number): Promise<Run['timeline']> {
     const {signal, observer} = this.host
     const {plan, members} = this.options
@@ -229,6 +273,7 @@ class Bench {
     const finished = new AbortController()
     const finish = () => finished.abort()
     running.then(finish, finish)
+
     const interrupt = () => this.stop({interrupted: signal.reason})
     if (signal.aborted) interrupt()
     signal.addEventListener('abort', interrupt, {once: true})
@@ -237,6 +282,7 @@ class Bench {
     const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
     let activity = -1
     let activeAt = Math.max(start, clock())
+
     while (!finished.signal.aborted) {
       const now = clock()
       if (now > start) {
@@ -244,12 +290,15 @@ class Bench {
         timeline.sample(now - start, done)
         observer?.progress?.(done, now - start)
       }
+
       const current = counters.reduce((total, count) => total + count, 0)
       const idleLimit = this.idleLimit(current)
       if (current !== activity) [activity, activeAt] = [current, Math.max(start, now)]
       else if (now - activeAt > idleLimit) this.stop({idle: goDuration(Math.round(idleLimit))})
+
       await sleep(CHECK_INTERVAL_MS, finished.signal)
     }
+
     timeline.sample(clock() - start, countDone())
     signal.removeEventListener('abort', interrupt)
     return timeline.timeline
@@ -268,7 +317,10 @@ class Bench {
   private concludeIfPublished(): void {
     const {plan, members} = this.options
     if (plan.subscribers === undefined) return
-    const lost = new Set(this.crews.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)))
+
+    const lost = new Set(
+      this.crews.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)),
+    )
     const publishers = members.filter((member) => member.role === 'publisher' && !lost.has(member))
     if (!publishers.every(({client}) => this.published.has(client))) return
     for (const crew of this.crews) crew.reportPublished(this.published)

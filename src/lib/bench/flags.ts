@@ -31,10 +31,21 @@ const numberFrom1 = (text: string, read: typeof parseCount, max: number): number
   return value >= 1 && value <= max ? value : undefined
 }
 
-/** A flag with a whole number from 1. @param what such as `a number of clients` */
-export const number = (what: string, summary: string, max = Number.MAX_SAFE_INTEGER, helpValue = 'COUNT') =>
-  valueFlag(helpValue, `${what}; give a whole number from 1 to ${max}, for example 1000 or 10k`, (text) =>
-    numberFrom1(text, parseCount, max),
+/**
+ * A flag with a whole number from 1.
+ *
+ * @param what such as `a number of clients`
+ */
+export const number = (
+  what: string,
+  summary: string,
+  max = Number.MAX_SAFE_INTEGER,
+  helpValue = 'COUNT',
+) =>
+  valueFlag(
+    helpValue,
+    `${what}; give a whole number from 1 to ${max}, for example 1000 or 10k`,
+    (text) => numberFrom1(text, parseCount, max),
   )({summary})
 
 const sizeFlag = (examples: string, max: number) =>
@@ -44,10 +55,14 @@ const sizeFlag = (examples: string, max: number) =>
 export const size = sizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
 export const objectSize = sizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)
 
-export const rateFlag = valueFlag('RATE', 'a rate; give messages per second, for example 500 or 10k', (text) => {
-  const rate = parseDecimal(text) ?? Infinity
-  return rate <= MAX_RATE ? rate : undefined
-})
+export const rateFlag = valueFlag(
+  'RATE',
+  'a rate; give messages per second, for example 500 or 10k',
+  (text) => {
+    const rate = parseDecimal(text) ?? Infinity
+    return rate <= MAX_RATE ? rate : undefined
+  },
+)
 
 const choice = (options: string[], summary: string) => Flags.string({options, summary})
 
@@ -57,7 +72,11 @@ export const agentFlags = {
 }
 
 export const limitFlags = {
-  'max-clients': number('a number of clients', 'Maximum number of clients on this agent', MAX_CLIENTS),
+  'max-clients': number(
+    'a number of clients',
+    'Maximum number of clients on this agent',
+    MAX_CLIENTS,
+  ),
   'max-rate': number(
     'a rate',
     'Maximum messages per second from this agent; refuses benchmarks without --rate',
@@ -68,7 +87,11 @@ export const limitFlags = {
 }
 
 const run = {
-  clients: number('a number of clients', 'Number of clients, each with its own connection', MAX_CLIENTS),
+  clients: number(
+    'a number of clients',
+    'Number of clients, each with its own connection',
+    MAX_CLIENTS,
+  ),
   msgs: number('a number of messages', 'Number of messages, over all clients'),
   duration: duration({summary: 'Stop after this time; --msgs then has no default'}),
   warmup: duration({summary: 'Run for this long before measuring'}),
@@ -81,14 +104,18 @@ const run = {
   ...agentFlags,
 }
 export const messageSize = {size: size({summary: 'Message size'})}
-export const expectedSize = {size: size({summary: 'Expected size of a message; other sizes are reported'})}
+export const expectedSize = {
+  size: size({summary: 'Expected size of a message; other sizes are reported'}),
+}
 export const payload = {
   ...messageSize,
   payload: text('FILE', 'Use this file as the body of each message'),
   header,
   ...lossFlags,
 }
-export const multisubject = Flags.boolean({summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on'})
+export const multisubject = Flags.boolean({
+  summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on',
+})
 export const subjects = {
   multisubject,
   multisubjectmax: number('a number of subjects', 'Number of subjects', MAX_SUBJECTS),
@@ -123,16 +150,25 @@ export const publishToStream = {...publish, ...stream, ...purge('stream'), ...ne
 export const readStream = {...stream, ...purge('stream')}
 export const batch = (summary: string) => ({batch: number('a batch', summary, 100_000)})
 
-export const filter = {filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)')}
+export const filter = {
+  filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+}
 export const consumer = {
   ...filter,
   consumer: text('CONSUMER', 'Existing consumer to use; the default one is created and deleted'),
   acks: choice(['explicit', 'none', 'all'], 'Acknowledgement policy'),
-  doubleack: Flags.boolean({allowNo: true, summary: 'Wait until the server confirms each acknowledgement'}),
+  doubleack: Flags.boolean({
+    allowNo: true,
+    summary: 'Wait until the server confirms each acknowledgement',
+  }),
 }
 
 const bucket = {bucket: text('BUCKET', 'Bucket to use')}
-const newBucket = {storage, replicas: replicas('bucket'), maxbytes: bytes({summary: 'Maximum size of a new bucket'})}
+const newBucket = {
+  storage,
+  replicas: replicas('bucket'),
+  maxbytes: bytes({summary: 'Maximum size of a new bucket'}),
+}
 export const keys = {
   ...bucket,
   randomize: count({summary: 'Choose random keys from this many; 0 for one after the other'}),
@@ -142,7 +178,10 @@ export const newKeys = {
   history: number('a number of revisions', 'Revisions that a new bucket keeps of each key', 64),
   ...purge('bucket'),
 }
-export const objects = {msgs: number('a number of objects', 'Number of objects, over all clients'), ...bucket}
+export const objects = {
+  msgs: number('a number of objects', 'Number of objects, over all clients'),
+  ...bucket,
+}
 export const newObjects = {
   ...newBucket,
   size: objectSize({summary: 'Size of an object'}),
@@ -176,16 +215,34 @@ const DEFAULTS: {[flag: string]: string | undefined} = {
 }
 
 /** Flags for the machine that reports the result. Jobs of a plan file do not have them. */
-const REPORT_FLAGS = ['progress', 'csv', 'hgrm', 'html', 'force', 'dry-run', 'agents', 'control-context']
+const REPORT_FLAGS = [
+  'progress',
+  'csv',
+  'hgrm',
+  'html',
+  'force',
+  'dry-run',
+  'agents',
+  'control-context',
+]
 
 /** The flags of a kind that jobs in plan files have, too. */
 export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>
   Object.fromEntries(Object.entries(flags).filter(([name]) => !REPORT_FLAGS.includes(name)))
 
-/** All flags of a kind. @param defaults values that differ from DEFAULTS; undefined for no default */
-export function createBenchFlags(own: Interfaces.FlagInput, defaults: typeof DEFAULTS = {}): Interfaces.FlagInput {
+/**
+ * All flags of a kind.
+ *
+ * @param defaults values that differ from DEFAULTS; undefined for no default
+ */
+export function createBenchFlags(
+  own: Interfaces.FlagInput,
+  defaults: typeof DEFAULTS = {},
+): Interfaces.FlagInput {
   const flags = {...run, ...own}
-  const known = Object.entries({...DEFAULTS, ...defaults}).filter(([name, value]) => name in flags && value)
+  const known = Object.entries({...DEFAULTS, ...defaults}).filter(
+    ([name, value]) => name in flags && value,
+  )
   return withFallbacks<Interfaces.FlagInput>(flags, Object.fromEntries(known))
 }
 
@@ -207,9 +264,15 @@ export type BenchOptions = Given<
   'server-b'?: string
 }
 
-export const subjectArg = (description: string) => ({subject: Args.string({required: true, description})})
+export const subjectArg = (description: string) => ({
+  subject: Args.string({required: true, description}),
+})
 
-/** Reads the file of --payload. @throws UsageError that names it */
+/**
+ * Reads the file of --payload.
+ *
+ * @throws UsageError that names it
+ */
 export function readPayload({payload: file}: BenchOptions): Buffer | undefined {
   if (file === undefined) return undefined
   try {

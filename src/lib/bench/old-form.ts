@@ -6,8 +6,8 @@ import {shellWord} from '../connection/context/context.ts'
 import type {BenchKindName} from './kinds/index.ts'
 import {STAMP_BYTES} from './plan.ts'
 
-// The Go client up to 0.1 ran benchmarks with `nats bench SUBJECT --pub 4 --sub 4 …`, which documentation and scripts
-// still use.
+// The Go client up to 0.1 ran benchmarks with `nats bench SUBJECT --pub 4 --sub 4 …`, which
+// documentation and scripts still use.
 
 const VALUES = [
   'pub',
@@ -49,14 +49,30 @@ const SWITCHES = [
 /** Switches that are on by default. */
 const DEFAULTS = ['progress', 'ack']
 
-const shapes = (names: string[], shape: FlagShape) => Object.fromEntries(names.map((name) => [name, shape]))
+const shapes = (names: string[], shape: FlagShape) =>
+  Object.fromEntries(names.map((name) => [name, shape]))
 const OLD_FLAGS = {
   ...shapes(VALUES, {type: 'option'}),
   ...shapes([...SWITCHES, ...DEFAULTS], {type: 'boolean', allowNo: true}),
 }
 
-/** Flags that select the kind of benchmark, affect the whole command, or describe today's default behaviour. */
-const GENERAL = ['pub', 'sub', 'js', 'kv', 'request', 'reply', 'csv', 'progress', 'jstimeout', 'nodelete', 'nopurge']
+/**
+ * Flags that select the kind of benchmark, affect the whole command, or describe today's default
+ * behaviour.
+ */
+const GENERAL = [
+  'pub',
+  'sub',
+  'js',
+  'kv',
+  'request',
+  'reply',
+  'csv',
+  'progress',
+  'jstimeout',
+  'nodelete',
+  'nopurge',
+]
 
 const same = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
 const MESSAGES = same('msgs', 'size')
@@ -65,8 +81,17 @@ const SUBJECTS = same('multisubject', 'multisubjectmax')
 const STORING = same('storage', 'replicas', 'maxbytes', 'dedupwindow')
 const STREAM = {...PUBLISHING, ...SUBJECTS, ...STORING, ...same('stream', 'purge', 'dedup')}
 const READING = {...MESSAGES, ...same('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
-const DURABLE = {...READING, consumer: 'consumer', pullbatch: 'batch', consumerbatch: 'batch', ack: ''}
-/** The old flags that each kind supports, with their new names; '' if the kind or another flag implies the old flag. */
+const DURABLE = {
+  ...READING,
+  consumer: 'consumer',
+  pullbatch: 'batch',
+  consumerbatch: 'batch',
+  ack: '',
+}
+/**
+ * The old flags that each kind supports, with their new names; '' if the kind or another flag
+ * implies the old flag.
+ */
 const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   pub: {...PUBLISHING, ...SUBJECTS},
   sub: {...MESSAGES, multisubject: 'multisubject'},
@@ -79,7 +104,10 @@ const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   'js ordered': READING,
   'js consume': {...DURABLE, push: ''},
   'js fetch': {...DURABLE, pull: ''},
-  'kv put': {...PUBLISHING, ...same('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge')},
+  'kv put': {
+    ...PUBLISHING,
+    ...same('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
+  },
   'kv get': {...MESSAGES, bucket: 'bucket', subsleep: 'sleep'},
 }
 
@@ -109,26 +137,42 @@ export function translateOldForm(
   globals: Record<string, FlagShape>,
 ): OldFormTranslation {
   const {given, subject, passed} = readOldForm(words, globals)
-  if (given.has('retries'))
-    throw new UsageError('--retries is no longer supported', 'omit it: temporary failures are always retried')
+  if (given.has('retries')) {
+    throw new UsageError(
+      '--retries is no longer supported',
+      'omit it: temporary failures are always retried',
+    )
+  }
+
   const jobs = jobsOf(subject, given)
   const used = new Set(GENERAL)
   for (const job of jobs) addFields(job, given, used)
   const raised = jobs.flatMap(raiseSize)
 
   const isPlan = jobs.length > 1
-  if (isPlan && given.has('csv'))
+  if (isPlan && given.has('csv')) {
     throw new UsageError(
       '--csv cannot be used with two benchmarks',
       'run the publishers and subscribers separately, or use --json',
     )
+  }
+
   const report: Fields = []
   if (given.has('csv')) report.push(['csv', String(given.get('csv'))])
+
   // Plans do not show progress.
-  if (given.has('progress') && !isPlan) report.push([given.get('progress') ? 'progress' : 'no-progress', true])
+  if (given.has('progress') && !isPlan) {
+    report.push([given.get('progress') ? 'progress' : 'no-progress', true])
+  }
+
   const timeout = given.get('jstimeout') ? ['--timeout', String(given.get('jstimeout'))] : []
 
-  const line = ['bench', ...(isPlan ? ['run', planText(subject, jobs)] : commandOf(jobs[0]!)), ...asFlags(report)]
+  const line = [
+    'bench',
+    ...(isPlan ? ['run', planText(subject, jobs)] : commandOf(jobs[0]!)),
+    ...asFlags(report),
+  ]
+
   const unused = [...given.keys()].filter((name) => !used.has(name)).map((name) => `--${name}`)
   return {
     argv: [...leading, ...line, ...passed, ...timeout],
@@ -141,32 +185,47 @@ export function translateOldForm(
 }
 
 function jobsOf(subject: string, given: Given): Job[] {
-  const clients = (name: string) => (/^0*$/.test(String(given.get(name) ?? '')) ? undefined : String(given.get(name)))
-  const [pub, sub] = [clients('pub'), clients('sub')]
+  const clients = (name: string) =>
+    /^0*$/.test(String(given.get(name) ?? '')) ? undefined : String(given.get(name))
+  const pub = clients('pub')
+  const sub = clients('sub')
   const is = (name: string) => given.get(name) === true
+
   const job = (kind: BenchKindName, number: string | undefined, about: Fields = []): Job[] => {
     if (number === undefined) return []
     return [
-      {kind, subject: WITHOUT_SUBJECT.includes(kind) ? undefined : subject, fields: [['clients', number], ...about]},
+      {
+        kind,
+        subject: WITHOUT_SUBJECT.includes(kind) ? undefined : subject,
+        fields: [['clients', number], ...about],
+      },
     ]
   }
 
-  if (!pub && !sub) throw new UsageError('no publishers or subscribers', 'give --pub 1, --sub 1 or both')
+  if (!pub && !sub) {
+    throw new UsageError('no publishers or subscribers', 'give --pub 1, --sub 1 or both')
+  }
   if (is('js') && is('kv')) throw new UsageError('--js and --kv cannot be combined')
   if (is('pull') && is('push')) throw new UsageError('--pull and --push cannot be combined')
+
   if (is('request') || is('reply')) {
-    if (is('js') || is('kv')) throw new UsageError('--request and --reply cannot be combined with --js or --kv')
-    if ((is('request') && is('reply')) || (is('request') ? sub : pub))
+    if (is('js') || is('kv')) {
+      throw new UsageError('--request and --reply cannot be combined with --js or --kv')
+    }
+    if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
       throw new UsageError(
         'requesters and responders need separate commands',
         `nats bench service serve ${shellWord(subject)} and nats bench service request ${shellWord(subject)}`,
       )
+    }
     return is('request') ? job('service request', pub) : job('service serve', sub)
   }
+
   if (is('kv')) return [...job('kv put', pub), ...job('kv get', sub)]
   if (is('js')) {
     const isOwn = (given.get('stream') ?? OWN_STREAM) === OWN_STREAM
     const read = is('pull') ? 'js fetch' : is('push') ? 'js consume' : 'js ordered'
+
     // An existing consumer has its own filter.
     const hasFilter = read !== 'js ordered' && given.has('consumer')
     const filter = is('multisubject') ? `${subject}.*` : subject
@@ -175,25 +234,38 @@ function jobsOf(subject: string, given: Given): Job[] {
       ...job(read, sub, hasFilter ? [] : [['filter', filter]]),
     ]
   }
-  if (sub && given.has('subsleep'))
-    throw new UsageError('--subsleep is not supported for Core NATS subscribers', 'use nats bench js consume --sleep')
+
+  if (sub && given.has('subsleep')) {
+    throw new UsageError(
+      '--subsleep is not supported for Core NATS subscribers',
+      'use nats bench js consume --sleep',
+    )
+  }
   if (pub && sub) return job('pubsub', pub, [['subscribers', sub]])
   return [...job('pub', pub), ...job('sub', sub)]
 }
 
-/** Adds the old flags that a job supports. @param used collects them */
+/**
+ * Adds the old flags that a job supports.
+ *
+ * @param used collects them
+ */
 function addFields({kind, fields}: Job, given: Given, used: Set<string>): void {
   const supported = SUPPORTED_FLAGS[kind]!
   const isCreated = kind === 'kv put' || fields.some(([name]) => name === 'create')
   for (const [name, value] of given) {
     // The publisher purges the stream for both.
-    const isDone = READERS.includes(kind) && name === 'purge' && given.has('pub') && used.has('purge')
+    const isDone =
+      READERS.includes(kind) && name === 'purge' && given.has('pub') && used.has('purge')
     const newName = supported[name]
     if (newName === undefined || isDone || (name in STORING && !isCreated)) continue
     used.add(name)
     if (newName !== '') fields.push([newName, value || true])
   }
-  if (supported.ack === '' && given.has('ack')) fields.push(['acks', given.get('ack') ? 'explicit' : 'none'])
+
+  if (supported.ack === '' && given.has('ack')) {
+    fields.push(['acks', given.get('ack') ? 'explicit' : 'none'])
+  }
 }
 
 /** Increases --size for `pubsub`, whose messages contain their number. Returns a notice. */
@@ -216,7 +288,9 @@ const asFlags = (fields: Fields): string[] =>
     return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value]
   })
 
-/** The jobs as a plan on one line. They run at the same time, but keys are put before they are read. */
+/**
+ * The jobs as a plan on one line. They run at the same time, but keys are put before they are read.
+ */
 function planText(name: string, jobs: Job[]): string {
   const scalar = (value: string | true) =>
     value === true || /^[\w.]([\w. -]*[\w.])?$/.test(value) ? `${value}` : JSON.stringify(value)
@@ -225,13 +299,18 @@ function planText(name: string, jobs: Job[]): string {
     const all: Fields = [['kind', kind], ...own, ...fields]
     return `{${all.map(([key, value]) => `${key}: ${scalar(value)}`).join(', ')}}`
   })
-  const stages = jobs[0]!.kind === 'kv put' ? texts.map((text, i) => [jobs[i]!.kind, text]) : [[name, texts.join(', ')]]
+
+  const stages =
+    jobs[0]!.kind === 'kv put'
+      ? texts.map((text, i) => [jobs[i]!.kind, text])
+      : [[name, texts.join(', ')]]
   return `{stages: [${stages.map(([title, text]) => `{name: ${scalar(title!)}, jobs: [${text}]}`).join(', ')}]}`
 }
 
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
   const old = flagTable(OLD_FLAGS)
   const global = flagTable({...globals, json: {type: 'boolean', char: 'j'}})
+
   const given: Given = new Map()
   const subjects: string[] = []
   const passed: string[] = []
@@ -241,23 +320,35 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
       subjects.push(word)
       continue
     }
+
     const {written, attached} = flagWord(word)
     const flag = old.get(written) ?? global.get(written)
     if (!flag) throw unknownFlag(written, [...old.keys(), ...global.keys()])
+
     const takesNext = flag.type === 'option' && !attached
     if (takesNext && i + 1 >= words.length) throw new UsageError(`${written} needs a value`)
-    if (global.has(written)) passed.push(word, ...(takesNext ? [words[++i]!] : []))
-    else if (flag.type === 'option') given.set(flag.name, takesNext ? words[++i]! : word.slice(word.indexOf('=') + 1))
-    else if (attached) throw new UsageError(`${written} takes no value`)
-    else if (!written.startsWith('--no-')) given.set(flag.name, true)
-    else if (DEFAULTS.includes(flag.name)) given.set(flag.name, false)
-    else given.delete(flag.name)
+    if (global.has(written)) {
+      passed.push(word, ...(takesNext ? [words[++i]!] : []))
+    } else if (flag.type === 'option') {
+      given.set(flag.name, takesNext ? words[++i]! : word.slice(word.indexOf('=') + 1))
+    } else if (attached) {
+      throw new UsageError(`${written} takes no value`)
+    } else if (!written.startsWith('--no-')) {
+      given.set(flag.name, true)
+    } else if (DEFAULTS.includes(flag.name)) {
+      given.set(flag.name, false)
+    } else {
+      given.delete(flag.name)
+    }
   }
+
   const [subject, ...more] = subjects
   if (subject === undefined || more.length > 0) {
-    const problem = subject === undefined ? 'the subject is missing' : 'there is more than one subject'
+    const problem =
+      subject === undefined ? 'the subject is missing' : 'there is more than one subject'
     throw new UsageError(problem, 'see: nats bench --help')
   }
+
   return {given, subject, passed}
 }
 

@@ -1,8 +1,8 @@
 import {bytes, duration, goDuration} from '../output/human.ts'
 
 /**
- * The settings of a benchmark of any kind. Times are in milliseconds, sizes in bytes, rates in messages per second over
- * all clients.
+ * The settings of a benchmark of any kind. Times are in milliseconds, sizes in bytes, rates in
+ * messages per second over all clients.
  */
 export type BenchmarkSettings = {
   /** Without the token of --multisubject. */
@@ -37,7 +37,10 @@ export type BenchmarkSettings = {
   stream?: StreamPlan
   consumer?: ConsumerPlan
   bucket?: BucketPlan
-  /** Messages in flight, per batch or per pull request. Without it, `js ordered` uses a push consumer. */
+  /**
+   * Messages in flight, per batch or per pull request. Without it, `js ordered` uses a push
+   * consumer.
+   */
   batch?: number
   /** For `js pub fast`. */
   outstandingAcks?: number
@@ -61,7 +64,12 @@ export type StreamPlan = {
 /** The consumer that a benchmark creates and deletes. */
 export const OWN_CONSUMER = 'nats-bench'
 
-export type ConsumerPlan = {name?: string; acks?: 'explicit' | 'none' | 'all'; doubleAck?: boolean; filter?: string[]}
+export type ConsumerPlan = {
+  name?: string
+  acks?: 'explicit' | 'none' | 'all'
+  doubleAck?: boolean
+  filter?: string[]
+}
 
 export type BucketPlan = {
   name: string
@@ -76,7 +84,14 @@ export type BucketPlan = {
   randomize?: number
 }
 
-export type ClientRole = 'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
+export type ClientRole =
+  | 'publisher'
+  | 'subscriber'
+  | 'requester'
+  | 'responder'
+  | 'consumer'
+  | 'getter'
+  | 'putter'
 
 /** A client's number, from 0, over all threads and agents. */
 export type GroupMember = {client: number; role: ClientRole}
@@ -97,8 +112,8 @@ export type RunTime = {start: number; duration?: number}
 export const STAMP_BYTES = 28
 
 /**
- * Bytes of the mark in each body of `latency`: run and number of the message. It needs no time, because clients know
- * when their messages were due.
+ * Bytes of the mark in each body of `latency`: run and number of the message. It needs no time,
+ * because clients know when their messages were due.
  */
 export const MARK_BYTES = 8
 

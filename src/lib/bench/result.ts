@@ -9,7 +9,9 @@ import type {BenchmarkPlan} from './kinds/index.ts'
 import type {ClientRole} from './plan.ts'
 import type {Totals} from './tally.ts'
 
-/** The result of a benchmark: the JSON that `--json` prints and all reports use (docs/output.md). */
+/**
+ * The result of a benchmark: the JSON that `--json` prints and all reports use (docs/output.md).
+ */
 export type BenchmarkResult = {
   format: 'nats-bench/1'
   /** A nuid. */
@@ -121,7 +123,11 @@ export type AgentFacts = {
 
 const ROUND_TRIPS = 5
 
-/** The client machine. @param version of this program */
+/**
+ * The client machine.
+ *
+ * @param version of this program
+ */
 export function describeEnvironment(version: string, threads: number): Environment {
   const all = cpus()
   return {
@@ -138,18 +144,23 @@ export function describeEnvironment(version: string, threads: number): Environme
 }
 
 /** The measured server. */
-export async function serverFacts(connection: NatsConnection, {server, timeout}: Settings): Promise<BenchServerFacts> {
+export async function serverFacts(
+  connection: NatsConnection,
+  {server, timeout}: Settings,
+): Promise<BenchServerFacts> {
   let rtt = Infinity
   for (let i = 0; i < ROUND_TRIPS; i++) {
     const started = performance.now()
     await flushWithin(connection, timeout.value)
     rtt = Math.min(rtt, performance.now() - started)
   }
+
   const info = connection.info! as typeof connection.info & {
     cluster?: string
     jetstream?: boolean
     server_name?: string
   }
+
   return {
     name: info.server_name ?? '',
     id: info.server_id,

@@ -1,16 +1,21 @@
 import {type BenchKindName, type BenchmarkPlan, kinds} from './kinds/index.ts'
 import type {ClientRole, GroupMember, Share} from './plan.ts'
 
-/** The role of each client, by its number. Clients that split the messages get at least one message each. */
+/**
+ * The role of each client, by its number. Clients that split the messages get at least one message
+ * each.
+ */
 export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
   const {clients, subscribers} = kinds[plan.kind]
-  const most = clients.share === 'split' ? Math.min(plan.clients, plan.messages ?? Infinity) : plan.clients
+  const most =
+    clients.share === 'split' ? Math.min(plan.clients, plan.messages ?? Infinity) : plan.clients
   const others = subscribers ? Array<ClientRole>(plan.subscribers!).fill(subscribers.role) : []
   return [...Array<ClientRole>(most).fill(clients.role), ...others]
 }
 
 /** The clients whose messages are counted: the subscribers, if there are any. */
-export const getMeasuredClients = (kind: BenchKindName) => kinds[kind].subscribers ?? kinds[kind].clients
+export const getMeasuredClients = (kind: BenchKindName) =>
+  kinds[kind].subscribers ?? kinds[kind].clients
 
 /** The number of messages that the measured clients handle in a run, if it is known. */
 export function countExpectedMessages({
@@ -33,15 +38,22 @@ export type RunOrder = {
 export const within = (plan: BenchmarkPlan, available = Infinity): BenchmarkPlan =>
   plan.messages === undefined || plan.messages <= available ? plan : {...plan, messages: available}
 
-/** Describes a run for the clients. The warm-up (-1) ends after its duration, not after a number of messages. */
+/**
+ * Describes a run for the clients. The warm-up (-1) ends after its duration, not after a number of
+ * messages.
+ */
 export function createRunOrder(plan: BenchmarkPlan, number: number, roles: ClientRole[]): RunOrder {
   return {number, shares: assignShares(number < 0 ? {...plan, messages: undefined} : plan, roles)}
 }
 
-export const getRunDuration = ({warmup, duration}: BenchmarkPlan, number: number): number | undefined =>
-  number < 0 ? warmup : duration
+export const getRunDuration = (
+  {warmup, duration}: BenchmarkPlan,
+  number: number,
+): number | undefined => (number < 0 ? warmup : duration)
 
-/** The number of messages in the pool that `members` share: all clients, or those of one machine. */
+/**
+ * The number of messages in the pool that `members` share: all clients, or those of one machine.
+ */
 export function countPoolMessages(
   {messages}: BenchmarkPlan,
   number: number,
@@ -49,11 +61,15 @@ export function countPoolMessages(
   all: number,
 ): number {
   if (messages === undefined || number < 0) return Infinity
-  const part = ({client}: GroupMember) => Math.floor(messages / all) + (client < messages % all ? 1 : 0)
+  const part = ({client}: GroupMember) =>
+    Math.floor(messages / all) + (client < messages % all ? 1 : 0)
   return members.reduce((sum, member) => sum + part(member), 0)
 }
 
-/** The share of each client, by number. When clients split the messages, their parts are consecutive. */
+/**
+ * The share of each client, by number. When clients split the messages, their parts are
+ * consecutive.
+ */
 export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] {
   const {rate, duration} = plan
   // Only send the messages that are due within the duration.
@@ -64,11 +80,15 @@ export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] 
   const sharing = roles.filter(splits).length
   let first = 0
   let place = 0
+
   return roles.map((role) => {
     // Subscribers in the same benchmark are informed later how many messages were sent.
     if (!splits(role)) return {first: 0, count: subscribers ? Infinity : total}
+
     const endless = total === Infinity
-    const count = endless ? Infinity : Math.floor(total / sharing) + (place < total % sharing ? 1 : 0)
+    const count = endless
+      ? Infinity
+      : Math.floor(total / sharing) + (place < total % sharing ? 1 : 0)
     const share: Share = {first: endless ? firstNumber(plan, place / sharing, place) : first, count}
     if (rate) Object.assign(share, {rate: rate / sharing, phase: (place + 1) / sharing})
     first += count

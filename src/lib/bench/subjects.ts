@@ -3,14 +3,21 @@ export const MAX_SUBJECTS = 1_000_000
 /** The number of digits after the subject, as in the Go client: `orders.017` for 100 subjects. */
 export const subjectDigits = (subjects: number): number => String(subjects).length
 
-/** Selects the subject of each message: in turn, or in a random order that is the same for all clients. */
+/**
+ * Selects the subject of each message: in turn, or in a random order that is the same for all
+ * clients.
+ */
 export function subjectOrder(subjects: number, random: boolean): (index: number) => number {
   if (!random) return (index) => index % subjects
   const order = shuffled(subjects)
   return (index) => order[index % subjects]!
 }
 
-/** A reproducible random number below `count` (32-bit splitmix). @param index from 0 */
+/**
+ * A reproducible random number below `count` (32-bit splitmix).
+ *
+ * @param index from 0
+ */
 export function randomBelow(count: number, index: number): number {
   let t = Math.imul((index % 2 ** 32) + 0x9e3779b9, 0x85ebca6b)
   t = Math.imul(t ^ (t >>> 16), 0x21f0aaad)
@@ -31,5 +38,6 @@ function shuffled(count: number): Uint32Array {
     order[last] = order[other]!
     order[other] = kept
   }
+
   return order
 }

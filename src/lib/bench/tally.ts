@@ -1,4 +1,9 @@
-import {build, decodeFromCompressedBase64, encodeIntoCompressedBase64, type Histogram} from 'hdr-histogram-js'
+import {
+  build,
+  decodeFromCompressedBase64,
+  encodeIntoCompressedBase64,
+  type Histogram,
+} from 'hdr-histogram-js'
 import {type Described, describeError} from '../base/errors.ts'
 import {largest, smallest} from '../base/integers.ts'
 import type {GroupMember} from './plan.ts'
@@ -64,8 +69,11 @@ export type ClientReport = GroupMember &
 /** An unfinished message counts less than 1. */
 const MAX_PARTIAL = 0.999
 
-/** Memory shared by all threads: the messages of each client in this run, followed by its errors. */
-export const sharedCounters = (clients: number): SharedArrayBuffer => new SharedArrayBuffer(16 * Math.max(1, clients))
+/**
+ * Memory shared by all threads: the messages of each client in this run, followed by its errors.
+ */
+export const sharedCounters = (clients: number): SharedArrayBuffer =>
+  new SharedArrayBuffer(16 * Math.max(1, clients))
 
 /** Counts the work of one client in one run, also in `cell` of the shared counters. */
 export class Tally {
@@ -106,7 +114,8 @@ export class Tally {
     this.errors += count
     counters[this.cell + counters.length / 2] = this.errors
     const {message} = describeError(error)
-    const kind = errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
+    const kind =
+      errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
@@ -175,6 +184,7 @@ export class Latencies {
     const {histogram, spread} = this
     const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
     if (count === 0) return undefined
+
     const at = (percentile: number) => histogram.getValueAtPercentile(percentile) / MICROSECOND
     return withinExtremes({
       of,
@@ -212,7 +222,10 @@ class Spread {
   }
 }
 
-/** Histograms are accurate to three digits, extremes are exact: limits the other values to the extremes. */
+/**
+ * Histograms are accurate to three digits, extremes are exact: limits the other values to the
+ * extremes.
+ */
 function withinExtremes(latency: LatencyStats): LatencyStats {
   const within = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
   const {mean, p50, p90, p99, p999, p9999} = latency
@@ -228,15 +241,18 @@ function withinExtremes(latency: LatencyStats): LatencyStats {
 }
 
 /** Decodes the histogram of a result. Its values are nanoseconds. */
-export const decodeHistogram = (encoded: string): Histogram => decodeFromCompressedBase64(encoded, 32, false)
+export const decodeHistogram = (encoded: string): Histogram =>
+  decodeFromCompressedBase64(encoded, 32, false)
 
 /** Merges the latencies of several clients or runs; undefined if there are none. */
 export function mergeLatencies(latencies: (LatencyStats | undefined)[]): LatencyStats | undefined {
   const all = latencies.filter((latency) => latency !== undefined)
   if (all.length === 1) return all[0]
+
   const merged = new Latencies()
   for (const latency of all) merged.add(latency)
   const summary = all[0] && merged.summary(all[0].of)
+
   // The extremes of encoded histograms are not exact.
   const extremes = {min: smallest(all.map(({min}) => min)), max: largest(all.map(({max}) => max))}
   return summary && withinExtremes({...summary, ...extremes})

@@ -1,4 +1,5 @@
-// The code of a worker thread of a benchmark: a crew that the main thread controls with messages (threads.ts).
+// The code of a worker thread of a benchmark: a crew that the main thread controls with messages
+// (threads.ts).
 import {parentPort, workerData} from 'node:worker_threads'
 import {describeError} from '../base/errors.ts'
 import {type CrewMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
@@ -20,10 +21,13 @@ async function work(): Promise<void> {
     if (message.say === 'arm') {
       await crew.prepare(message.order)
       send({say: 'armed'})
-    } else if (message.say === 'run') send({say: 'report', report: await crew.run(message.time)})
-    else if (message.say === 'conclude') crew.reportPublished(message.published)
-    else if (message.say === 'stop') crew.stop()
-    else {
+    } else if (message.say === 'run') {
+      send({say: 'report', report: await crew.run(message.time)})
+    } else if (message.say === 'conclude') {
+      crew.reportPublished(message.published)
+    } else if (message.say === 'stop') {
+      crew.stop()
+    } else {
       await crew.close()
       send({say: 'closed'})
       parentPort!.close()

@@ -22,24 +22,38 @@ const STOP_MS = 30_000
 const SMALL = {messages: 1000, bytes: 1_000_000}
 
 /** Whether clients need no threads, because they have little to do and no timing to keep. */
-function isShort({subscribers, messages = Infinity, size, rate, sleep}: BenchmarkSettings): boolean {
+function isShort({
+  subscribers,
+  messages = Infinity,
+  size,
+  rate,
+  sleep,
+}: BenchmarkSettings): boolean {
   const isTimed = subscribers !== undefined || rate !== undefined || sleep !== undefined
   return !isTimed && messages <= SMALL.messages && messages * size <= SMALL.bytes
 }
 
 /**
- * Starts clients on this machine: a single client, or several with little to do, in this thread; others in one thread
- * per processor.
+ * Starts clients on this machine: a single client, or several with little to do, in this thread;
+ * others in one thread per processor.
  */
-export async function startHere(options: GroupOptions, events: GroupEvents): Promise<ClientGroup[]> {
+export async function startHere(
+  options: GroupOptions,
+  events: GroupEvents,
+): Promise<ClientGroup[]> {
   const {members, plan} = options
   if (members.length === 1 || isShort(plan)) return [await LocalGroup.start(options, events)]
   const threads = Math.min(members.length, Math.max(2, availableParallelism()))
-  const parts = Array.from({length: threads}, (_, i) => members.filter((_, at) => at % threads === i))
+  const parts = Array.from({length: threads}, (_, i) =>
+    members.filter((_, at) => at % threads === i),
+  )
   return startAll(parts.map((part) => ThreadGroup.start({...options, members: part}, events)))
 }
 
-/** The code of the threads is next to the chunk of this file. The executable contains it at its original path. */
+/**
+ * The code of the threads is next to the chunk of this file. The executable contains it at its
+ * original path.
+ */
 function startThread(workerData: GroupOptions): Worker {
   if (EXECUTABLE === 'bun') return new Worker('./lib/bench/thread.ts', {workerData})
   return new Worker(join(__dirname, '..', 'thread.cjs'), {workerData})

@@ -13,15 +13,19 @@ export const sum = (values: number[]) => values.reduce((total, value) => total +
 export function sumReports(reports: ClientReport[]): Totals {
   const working = reports.filter(({messages}) => messages > 0)
   const timed = working.length > 0 ? working : reports
-  const milliseconds = largest(timed.map(({ended}) => ended)) - smallest(timed.map(({started}) => started))
+  const milliseconds =
+    largest(timed.map(({ended}) => ended)) - smallest(timed.map(({started}) => started))
   const seconds = Math.max(0, milliseconds / 1000)
   const messages = sum(reports.map((report) => report.messages))
   const bytes = sum(reports.map((report) => report.bytes))
   const of = (name: 'errors' | 'retries' | 'reconnects' | 'lost' | 'duplicates' | 'redelivered') =>
     sum(reports.map((report) => report[name]))
+
   const errors = new Map<string, number>()
-  for (const [message, count] of reports.flatMap(({errorMessages}) => errorMessages))
+  for (const [message, count] of reports.flatMap(({errorMessages}) => errorMessages)) {
     errors.set(message, (errors.get(message) ?? 0) + count)
+  }
+
   return {
     messages,
     bytes,
@@ -29,7 +33,9 @@ export function sumReports(reports: ClientReport[]): Totals {
     rate: seconds > 0 ? messages / seconds : 0,
     byte_rate: seconds > 0 ? bytes / seconds : 0,
     errors: of('errors'),
-    error_messages: [...errors].map(([message, count]) => ({message, count})).sort((a, b) => b.count - a.count),
+    error_messages: [...errors]
+      .map(([message, count]) => ({message, count}))
+      .sort((a, b) => b.count - a.count),
     retries: of('retries'),
     reconnects: of('reconnects'),
     lost: of('lost'),
@@ -40,11 +46,19 @@ export function sumReports(reports: ClientReport[]): Totals {
 }
 
 /** Combines the reports of a run, without the clients of lost agents. */
-export function combineRun({kind, rate}: BenchmarkPlan, reports: GroupReport[], agents: AgentFacts[]) {
-  const hosts = new Map(agents.flatMap(({clients, host}) => clients.map((client) => [client, host])))
+export function combineRun(
+  {kind, rate}: BenchmarkPlan,
+  reports: GroupReport[],
+  agents: AgentFacts[],
+) {
+  const hosts = new Map(
+    agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
+  )
   const clients = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
   const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
-  const publishers = kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
+  const publishers =
+    kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
+
   return {
     ...sumReports(measured),
     wanted_rate: rate,
@@ -77,53 +91,90 @@ export function spread(values: number[]): Spread {
 }
 
 /** Reasons to doubt a result. */
-export function listWarnings(plan: BenchmarkPlan, runs: Run[], agents: AgentFacts[] = []): string[] {
+export function listWarnings(
+  plan: BenchmarkPlan,
+  runs: Run[],
+  agents: AgentFacts[] = [],
+): string[] {
   const warnings: string[] = []
   const busy = largest(runs.map(({client_load: load}) => load.utilization))
   const percent = `${Math.round(100 * busy)} %`
   const slowest = smallest(runs.map(({rate}) => rate))
-  if (plan.rate && slowest < TARGET_SHARE * plan.rate)
+
+  if (plan.rate && slowest < TARGET_SHARE * plan.rate) {
     warnings.push(
       `The target rate of ${number(plan.rate)} messages per second was not reached: ${number(Math.round(slowest))} (client CPU ${percent})`,
     )
-  else if (!plan.rate && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S))
+  } else if (!plan.rate && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S)) {
     warnings.push(`The benchmark client is CPU-bound (${percent}); try more --clients`)
-  const [messages, bytes] = [sum(runs.map((run) => run.messages)), sum(runs.map((run) => run.bytes))]
+  }
+
+  const messages = sum(runs.map((run) => run.messages))
+  const bytes = sum(runs.map((run) => run.bytes))
+
   const mean = Math.round(bytes / messages)
-  if (kinds[plan.kind].receives && plan.size > 0 && messages > 0 && mean !== plan.size)
+  if (kinds[plan.kind].receives && plan.size > 0 && messages > 0 && mean !== plan.size) {
     warnings.push(
       `Messages have ${number(mean)} bytes on average, including headers, not ${number(plan.size)} (--size)`,
     )
-  for (const {host, late} of agents) if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)
+  }
+
+  for (const {host, late} of agents) {
+    if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)
+  }
+
   const apart = 2 * largest(agents.map(({uncertainty}) => uncertainty))
   const quick = smallest(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
-  if (plan.subscribers !== undefined && agents.length > 1 && apart > MAX_CLOCK_ERROR * quick)
+  if (plan.subscribers !== undefined && agents.length > 1 && apart > MAX_CLOCK_ERROR * quick) {
     warnings.push(
       `Latencies between agents are inaccurate by up to ${duration(apart)}, because of clock differences (the median is ${duration(quick)})`,
     )
+  }
+
   return warnings
 }
 
 /** Whether some planned work was not measured. Interrupting an endless responder is normal. */
 export const isIncomplete = (plan: BenchmarkPlan, ending: EarlyEnd | undefined): boolean =>
-  ending !== undefined && !(ending.interrupted && kinds[plan.kind].isEndless && plan.messages === undefined)
+  ending !== undefined &&
+  !(ending.interrupted && kinds[plan.kind].isEndless && plan.messages === undefined)
 
-/** The error of a failed benchmark, with the result: messages failed or were lost, or it ended early. */
-export function findFailure(result: BenchmarkResult, ending: EarlyEnd | undefined): CliError | undefined {
+/**
+ * The error of a failed benchmark, with the result: messages failed or were lost, or it ended
+ * early.
+ */
+export function findFailure(
+  result: BenchmarkResult,
+  ending: EarlyEnd | undefined,
+): CliError | undefined {
   const failure = failureOf(result, ending)
   return failure && new CliError(failure.message, {...failure, result})
 }
 
-function failureOf({runs, plan, agents = []}: BenchmarkResult, ending: EarlyEnd | undefined): Described | undefined {
+function failureOf(
+  {runs, plan, agents = []}: BenchmarkResult,
+  ending: EarlyEnd | undefined,
+): Described | undefined {
   const done = sum(runs.map((run) => run.messages))
-  if (ending?.interrupted) return isIncomplete(plan, ending) ? describeError(ending.interrupted) : undefined
-  const gone = agents.filter(({lost}) => lost !== undefined).map(({host, lost}) => `agent ${host} was lost: ${lost}`)
-  if (gone.length > 0)
-    return {message: `${gone.join('; ')}; the result contains only the other agents`, exitCode: ExitCode.Partial}
+  if (ending?.interrupted) {
+    return isIncomplete(plan, ending) ? describeError(ending.interrupted) : undefined
+  }
+
+  const gone = agents
+    .filter(({lost}) => lost !== undefined)
+    .map(({host, lost}) => `agent ${host} was lost: ${lost}`)
+  if (gone.length > 0) {
+    return {
+      message: `${gone.join('; ')}; the result contains only the other agents`,
+      exitCode: ExitCode.Partial,
+    }
+  }
+
   if (ending?.failed) {
     const isPartial = done > 0 && ending.failed.exitCode === ExitCode.Failed
     return isPartial ? {...ending.failed, exitCode: ExitCode.Partial} : ending.failed
   }
+
   if (ending?.idle) {
     const expected = countExpectedMessages(plan)
     const of = expected ? ` of ${number(expected)}` : ''
@@ -133,6 +184,7 @@ function failureOf({runs, plan, agents = []}: BenchmarkResult, ending: EarlyEnd 
       hint: 'check that there are --msgs messages, or increase --idle-timeout',
     }
   }
+
   // Messages that a publisher of `pubsub` could not send are not lost, but they are errors.
   const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
   const errors = sum(parts.map((part) => part.errors))
@@ -151,11 +203,17 @@ export function missingMessages(
   {available = Infinity, where}: Pick<WorkloadSetup, 'available' | 'where'>,
   runs: Run[],
 ): EarlyEnd | undefined {
-  if (messages <= available || runs.every((run) => run.messages + run.errors < available)) return undefined
-  const error = new CliError(`only ${counted(available, 'message')} ${where}, not ${number(messages)}`, {
-    exitCode: ExitCode.Partial,
-    hint: `use --msgs ${available || 'COUNT'}, or store more messages`,
-  })
+  if (messages <= available || runs.every((run) => run.messages + run.errors < available)) {
+    return undefined
+  }
+
+  const error = new CliError(
+    `only ${counted(available, 'message')} ${where}, not ${number(messages)}`,
+    {
+      exitCode: ExitCode.Partial,
+      hint: `use --msgs ${available || 'COUNT'}, or store more messages`,
+    },
+  )
   return {failed: describeError(error)}
 }
 
@@ -167,7 +225,10 @@ export class TimelineRecorder {
   private interval = INTERVAL_MS
   private points: number[] = []
 
-  /** @param elapsed milliseconds since the start @param messages in all by now */
+  /**
+   * @param elapsed milliseconds since the start
+   * @param messages in all by now
+   */
   sample(elapsed: number, messages: number): void {
     while (this.points.length <= Math.floor(elapsed / this.interval)) this.points.push(messages)
     if (this.points.length <= MAX_POINTS) return

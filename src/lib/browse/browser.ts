@@ -5,7 +5,15 @@ import {cut, pad, textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
 import {contextList} from './contexts.ts'
 import {TextView} from './text.ts'
-import {type BrowsePage, createPage, getScrollDistance, KEYS, type Prompt, type Size, type View} from './view.ts'
+import {
+  type BrowsePage,
+  createPage,
+  getScrollDistance,
+  KEYS,
+  type Prompt,
+  type Size,
+  type View,
+} from './view.ts'
 
 /** The context or server whose data is shown. */
 export type BrowseTarget = {
@@ -33,8 +41,8 @@ const OTHER_LINES = 3
 /** Lines for problems, which are long: two in a high window. */
 const statusLines = () => (rows() < 20 ? 1 : 2)
 /**
- * Unless a key is pressed, data is read again only after this many times the processor time of the last reading. So
- * reading takes less than 5% of a core.
+ * Unless a key is pressed, data is read again only after this many times the processor time of the
+ * last reading. So reading takes less than 5% of a core.
  */
 const PAUSE_FACTOR = 20
 
@@ -94,6 +102,7 @@ export class Browser {
   async load(): Promise<this> {
     const request = this.requested
     if (request === this.completed && performance.now() < this.pausedUntil) return this
+
     const before = process.cpuUsage()
     let fault = ''
     try {
@@ -102,46 +111,72 @@ export class Browser {
       const {message, hint} = describeError(error)
       fault = hint ? `${message}: ${hint}` : message
     }
+
     if (request !== this.requested) return this
     const {user, system} = process.cpuUsage(before)
     this.pausedUntil = performance.now() + (PAUSE_FACTOR * (user + system)) / 1000
     this.fault = fault
     this.completed = request
+
     const waiting = this.waiting
     this.waiting = []
     for (const key of waiting) this.press(key)
     return this
   }
 
-  /** Handles a key. @returns false for one that ends the program */
+  /**
+   * Handles a key.
+   *
+   * @returns false for one that ends the program
+   */
   press(key: string): boolean {
     if (key === 'resize') return this.request()
     if (this.asked) return this.type(this.asked, key)
     if (key === 'q' || key === 'ctrl+c') return false
+
     if (this.isSwitching || (key !== 'escape' && this.waiting.length > 0)) {
       this.waiting.push(key)
       return true
     }
+
     this.notice = ''
     const {view} = this.page
-    // Without the data, the selection cannot move, and the next key would act on another item than the user meant.
-    if (!view.isReady && this.completed < this.requested && getScrollDistance(key, 1) !== undefined) {
+
+    // Without the data, the selection cannot move, and the next key would act on another item than
+    // the user meant.
+    if (
+      !view.isReady &&
+      this.completed < this.requested &&
+      getScrollDistance(key, 1) !== undefined
+    ) {
       this.waiting.push(key)
       return true
     }
+
     const needsData = view.press(key, this.size)
     if (needsData !== undefined) return needsData ? this.request() : true
     if (key === 'escape') return this.goBack()
     if (this.target.sections[Number(key) - 1]) return this.show(Number(key) - 1)
+
     const prompt = view.prompts.find((prompt) => prompt.key === key)
-    if (prompt) this.asked = {prompt, text: prompt.initial()}
-    else if (key === 'tab') return this.switchTab()
-    else if (key === '?') return this.open(helpPage(view))
-    else if (key === 'r') return this.request()
-    else if (key === 'c') return this.open(contextList(this.target.place, (name) => void this.switchTo(name)))
-    else if (key === ':') this.options.run('')
-    else if (this.completed < this.requested) this.waiting.push(key)
-    else this.use(key, view)
+    if (prompt) {
+      this.asked = {prompt, text: prompt.initial()}
+    } else if (key === 'tab') {
+      return this.switchTab()
+    } else if (key === '?') {
+      return this.open(helpPage(view))
+    } else if (key === 'r') {
+      return this.request()
+    } else if (key === 'c') {
+      return this.open(contextList(this.target.place, (name) => void this.switchTo(name)))
+    } else if (key === ':') {
+      this.options.run('')
+    } else if (this.completed < this.requested) {
+      this.waiting.push(key)
+    } else {
+      this.use(key, view)
+    }
+
     return true
   }
 
@@ -166,6 +201,7 @@ export class Browser {
     const search = new AbortController()
     // The next keys wait for the result.
     this.requested++
+
     try {
       const searching = apply(text, search.signal)
       if (searching) this.search = search
@@ -173,6 +209,7 @@ export class Browser {
     } catch (error) {
       this.notice = describeError(error).message
     }
+
     if (this.search === search) this.search = undefined
     this.request()
   }
@@ -182,6 +219,7 @@ export class Browser {
     this.isSwitching = true
     this.requested++
     this.notice = `Connecting to ${context} …`
+
     try {
       this.target = await this.options.connect(context)
       this.notice = ''
@@ -193,6 +231,7 @@ export class Browser {
       // The waiting keys were meant for the other context.
       this.waiting = []
     }
+
     this.isSwitching = false
     this.request()
   }
@@ -240,9 +279,22 @@ export class Browser {
     )
     const drawn = page.view.draw(size, styles)
     const reason = this.reason().split('\n')
-    const lines = drawn.length > 0 ? drawn : reason.flatMap((line) => wrap(line, size.width)).slice(0, size.height)
+    const lines =
+      drawn.length > 0
+        ? drawn
+        : reason.flatMap((line) => wrap(line, size.width)).slice(0, size.height)
     const space = Array.from({length: Math.max(0, size.height - lines.length)}, () => '')
-    return join([join(labels, ''), styles.bold(this.title()), ...lines, ...space, this.status(drawn.length > 0)], '\n')
+
+    return join(
+      [
+        join(labels, ''),
+        styles.bold(this.title()),
+        ...lines,
+        ...space,
+        this.status(drawn.length > 0),
+      ],
+      '\n',
+    )
   }
 
   /** Why there is nothing to show. */
@@ -261,7 +313,8 @@ export class Browser {
       .map((tab) => (tab === page.tab ? `[${tab}]` : ` ${tab} `))
       .join('')
     const more = [tabs, page.view.caption].filter(Boolean).map((text) => `  ${text}`)
-    const whole = (from: number) => [(from > 0 ? ['…'] : []).concat(titles.slice(from)).join(' > '), ...more].join('')
+    const whole = (from: number) =>
+      [(from > 0 ? ['…'] : []).concat(titles.slice(from)).join(' > '), ...more].join('')
     const first = titles.findIndex((_, from) => textWidth(whole(from)) <= width)
     const title = cut(whole(first < 0 ? titles.length - 1 : first), width)
     const room = width - textWidth(title) - 2
@@ -273,11 +326,15 @@ export class Browser {
     const {red, yellow, bold} = this.options.styles
     if (asked) return styled`${bold(`${asked.prompt.label}:`)} ${asked.text}▏`
     if (this.search) return 'Searching … (escape stops)'
+
     const {problem} = this.page.view
     if (notice || (isDrawn && fault)) return red(this.folded(notice || fault))
     if (!problem) return ''
+
     const {severity, text} = problem
-    return severity === 'critical' ? red(this.folded(`CRITICAL: ${text}`)) : yellow(this.folded(`WARNING: ${text}`))
+    return severity === 'critical'
+      ? red(this.folded(`CRITICAL: ${text}`))
+      : yellow(this.folded(`WARNING: ${text}`))
   }
 
   /** Breaks a text into the lines for the status. */
@@ -292,6 +349,7 @@ export class Browser {
   /** Descriptions of the keys, as many as fit in a line. */
   keys(): string[] {
     if (this.asked) return ['return: apply', 'escape: cancel']
+
     const {view} = this.page
     const own = [
       ...(view.open ? ['return: open'] : []),
@@ -300,6 +358,7 @@ export class Browser {
       ...view.actions.map(({key}) => `${key}: ${KEYS[key]}`),
       'c: context',
     ]
+
     const always = ['?: keys', 'q: quit']
     while (own.length > 0 && [...own, ...always].join('  ').length > this.size.width) own.pop()
     return [...own, ...always]

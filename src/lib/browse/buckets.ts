@@ -19,7 +19,13 @@ import type {Receiver} from '../wire/receiver.ts'
 import {byProblem, completeList, type ListSource, ListView} from './list.ts'
 import {findWorstProblem, getLeader, streamSource} from './streams.ts'
 import {readable, TextView} from './text.ts'
-import {type BrowsePage, createPage, formatCommandLine, type KeyAction, problemCell} from './view.ts'
+import {
+  type BrowsePage,
+  createPage,
+  formatCommandLine,
+  type KeyAction,
+  problemCell,
+} from './view.ts'
 
 /** Maximum number of keys that are read. A filter with wildcards can select others. */
 const MAX_KEYS = 10_000
@@ -30,17 +36,29 @@ const kvCells = ({config, state}: StreamInfo) => [
   number(config.max_msgs_per_subject ?? 1),
   limit(config.max_age, span),
 ]
-const objectCells = ({config, state}: StreamInfo) => [bytes(state.bytes), limit(config.max_age, span)]
+const objectCells = ({config, state}: StreamInfo) => [
+  bytes(state.bytes),
+  limit(config.max_age, span),
+]
 
 /** @param open shows the content of a bucket */
-function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) => BrowsePage): ListSource {
+function bucketList(
+  api: JetStreamApi,
+  kind: BucketKind,
+  open: (bucket: string) => BrowsePage,
+): ListSource {
   const isKv = kind === KV
   const titles = isKv ? ['Values', 'Size', 'History', 'TTL'] : ['Size', 'TTL']
   const head = ['Bucket', ...titles, 'Last Update', 'Leader', 'Problem']
   const labelOf = (stream: string) => toBucketName(kind, stream) ?? stream
+
   return streamSource(api, {
     head,
-    layout: {main: head.length - 1, shorten: [0], drop: [head.length - 2, ...(isKv ? [3, 4] : [2])]},
+    layout: {
+      main: head.length - 1,
+      shorten: [0],
+      drop: [head.length - 2, ...(isKv ? [3, 4] : [2])],
+    },
     empty: isKv
       ? 'There are no key-value buckets yet. Press a to create one.'
       : 'There are no object stores yet. They keep files of any size. Press a to create one.',
@@ -60,6 +78,7 @@ function bucketList(api: JetStreamApi, kind: BucketKind, open: (bucket: string) 
       const figures = info ? (isKv ? kvCells : objectCells)(info) : titles.map(() => '')
       const last = info ? age(info.state.last_ts, serverClock(info)) : ''
       const leader = getLeader(info?.cluster)
+
       return {
         cells: [bucket, ...figures, last, leader, problemCell(problem)],
         problem,
@@ -76,12 +95,24 @@ const bucketActions = ({topic}: BucketKind, bucket: string): KeyAction[] => [
 ]
 
 export const kvBuckets = (api: JetStreamApi, decoder: Decoder): BrowsePage =>
-  createPage('Buckets', () => new ListView(bucketList(api, KV, (bucket) => keyPage(api, decoder, bucket))))
+  createPage(
+    'Buckets',
+    () => new ListView(bucketList(api, KV, (bucket) => keyPage(api, decoder, bucket))),
+  )
 
 export const objectBuckets = (api: JetStreamApi): BrowsePage =>
-  createPage('Objects', () => new ListView(bucketList(api, OBJECT, (bucket) => objectPage(api, bucket))))
+  createPage(
+    'Objects',
+    () => new ListView(bucketList(api, OBJECT, (bucket) => objectPage(api, bucket))),
+  )
 
-type Key = {key: string; revision: Integer; created: number; size: number; value?: string | undefined}
+type Key = {
+  key: string
+  revision: Integer
+  created: number
+  size: number
+  value?: string | undefined
+}
 
 /** Larger values (bytes) are not read for the list. */
 const MAX_VALUE = 64 * 1024
@@ -96,6 +127,7 @@ function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promis
     const stored = await getMessage(api, toStreamName(KV, bucket), {seq: revision})
     return stored && preview(toMessage(stored).data)
   }
+
   return async (keys) => {
     known = new Map(keys.map((key) => [key.revision, known.get(key.revision) ?? read(key)]))
     return Promise.all(keys.map(async (key) => ({...key, value: await known.get(key.revision)})))
@@ -103,7 +135,9 @@ function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promis
 }
 
 const preview = (data: Uint8Array): string =>
-  isUtf8(data) ? Buffer.from(data).toString().slice(0, PREVIEW) : `${Buffer.from(data).toString('base64', 0, PREVIEW)}`
+  isUtf8(data)
+    ? Buffer.from(data).toString().slice(0, PREVIEW)
+    : `${Buffer.from(data).toString('base64', 0, PREVIEW)}`
 
 /** The first keys that match a filter. */
 async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
@@ -114,8 +148,13 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
     if (keys.length < MAX_KEYS) keys.push({key, revision, created, size: valueSize(frame)})
     else enough.abort()
   }
+
   const patterns = isPattern(filter) ? [filter] : []
-  await scanKeys(bucket, {message}, {keys: patterns, headersOnly: true, warn() {}, interrupt: enough.signal})
+  await scanKeys(
+    bucket,
+    {message},
+    {keys: patterns, headersOnly: true, warn() {}, interrupt: enough.signal},
+  )
   return keys
 }
 
@@ -137,7 +176,8 @@ function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage 
       return {
         cells: [key, value, bytes(size), String(revision), dateTime(new Date(created))],
         actions,
-        open: () => createPage(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
+        open: () =>
+          createPage(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
       }
     },
   })
@@ -145,17 +185,25 @@ function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage 
 }
 
 /** The current value and the history of a key. */
-async function describeKey(api: JetStreamApi, decoder: Decoder, name: string, key: string): Promise<Text> {
+async function describeKey(
+  api: JetStreamApi,
+  decoder: Decoder,
+  name: string,
+  key: string,
+): Promise<Text> {
   const rows: HistoryRow[] = []
   let last: Entry | undefined
   const entry = (found: Entry) => {
     rows.push(historyRow(found))
     last = {...found, value: Buffer.from(found.value)}
   }
+
   await readHistory(await Bucket.open(api, name), key, {entry, warn() {}})
   const value =
     last?.operation === 'PUT'
-      ? readable(decoder.textOf({subject: `$KV.${name}.${key}`, headers: last.headers, data: last.value}))
+      ? readable(
+          decoder.textOf({subject: `$KV.${name}.${key}`, headers: last.headers, data: last.value}),
+        )
       : 'The key has no value.'
   return join([value, renderHistory(name, key, rows)], '\n\n')
 }
@@ -175,10 +223,12 @@ function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
         {key: 'w', line: `${formatCommandLine('object get', bucket, meta.name)} `},
         {key: 'd', line: formatCommandLine('object del', bucket, meta.name)},
       ]
+
       return {
         cells: [meta.name, bytes(meta.size), dateTime(new Date(time)), meta.description ?? ''],
         actions,
-        open: () => createPage(meta.name, () => new TextView(async () => renderObject(stored), actions)),
+        open: () =>
+          createPage(meta.name, () => new TextView(async () => renderObject(stored), actions)),
       }
     },
   })

@@ -6,10 +6,19 @@ import {formatAddress} from '../wire/server.ts'
 import {completeList, ListView} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 
-/** All saved contexts, with a star for the one in use. @param use switches to another */
+/**
+ * All saved contexts, with a star for the one in use.
+ *
+ * @param use switches to another
+ */
 export function contextList(place: string, use: (name: string) => void): BrowsePage {
   const inUse = place.replace(READ_ONLY, '')
-  const source = completeList<{name: string; servers: string; description: string; isReadOnly: boolean}>({
+  const source = completeList<{
+    name: string
+    servers: string
+    description: string
+    isReadOnly: boolean
+  }>({
     head: ['Context', 'Servers', 'Description'],
     layout: {main: 2, shorten: [1, 0]},
     empty: 'No context is saved. Press : and type: context add NAME --server URL',
@@ -20,7 +29,11 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
         return {name, servers: maskUrls(url), description, isReadOnly: read_only}
       }),
     item: ({name, servers, description, isReadOnly}) => ({
-      cells: [`${name}${name === inUse ? '*' : ''}${isReadOnly ? READ_ONLY : ''}`, servers, description],
+      cells: [
+        `${name}${name === inUse ? '*' : ''}${isReadOnly ? READ_ONLY : ''}`,
+        servers,
+        description,
+      ],
       open: () => {
         use(name)
         return undefined
@@ -31,8 +44,9 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
 }
 
 /**
- * The context with a user of the system account for the same servers: NAME-sys, as `server run --context NAME` and
- * `auth init NAME` save it. Undefined if there is none, or another server was given than that of the context.
+ * The context with a user of the system account for the same servers: NAME-sys, as
+ * `server run --context NAME` and `auth init NAME` save it. Undefined if there is none, or another
+ * server was given than that of the context.
  */
 export function findSystemContext({context, server}: Settings): string | undefined {
   const name = `${context}-sys`
@@ -42,10 +56,12 @@ export function findSystemContext({context, server}: Settings): string | undefin
   return addressesOf(system) === addressesOf({server}) ? name : undefined
 }
 
-const addressesOf = ({server}: Pick<Settings, 'server'>): string => server.value.map(formatAddress).sort().join(' ')
+const addressesOf = ({server}: Pick<Settings, 'server'>): string =>
+  server.value.map(formatAddress).sort().join(' ')
 
 /** Removes the variables that would take precedence over the settings of a context. */
 export function forgetVariables(): void {
-  for (const setting of Object.values(textSettings))
+  for (const setting of Object.values(textSettings)) {
     if ('env' in setting && 'key' in setting) delete process.env[setting.env]
+  }
 }

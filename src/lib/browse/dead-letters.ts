@@ -13,7 +13,9 @@ import {createPage, type KeyAction} from './view.ts'
 
 const warn = () => {}
 
-/** The dead letters in a stream. To show subjects, the messages of visible dead letters are read. */
+/**
+ * The dead letters in a stream. To show subjects, the messages of visible dead letters are read.
+ */
 export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): ListSource =>
   completeList<Letter & Partial<LetterSummary>>({
     head: ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Deliveries', 'Reason'],
@@ -24,7 +26,9 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
     read: async () => readLetters(api, [await readStore(api, store)], warn),
     async complete(letters) {
       const found = new Map<Letter, LetterSummary>()
-      for await (const one of readMessages(api, letters, warn)) found.set(one.letter, toLetterSummary(one))
+      for await (const one of readMessages(api, letters, warn)) {
+        found.set(one.letter, toLetterSummary(one))
+      }
       return letters.map((letter) => found.get(letter)!)
     },
     item: (letter) => {
@@ -34,6 +38,7 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
         {key: 'y', line: `dead-letters replay ${id} ${from}`},
         {key: 'd', line: `dead-letters drop ${id} ${from}`},
       ]
+
       return {
         cells: [
           String(id),

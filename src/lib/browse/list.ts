@@ -108,10 +108,12 @@ export class ListView implements View {
     this.latest = query
     const found = await this.source.read(query)
     if (this.latest !== query) return
+
     const name = this.item?.name
     const wasVisible = this.found.first === first
     this.found = {...found, first}
     this.isOld = false
+
     // Keep the item selected if it has moved, unless the user has scrolled.
     const moved = wasVisible ? found.items.findIndex((item) => item.name === name) : -1
     if (moved >= 0) this.selected = first + moved
@@ -121,6 +123,7 @@ export class ListView implements View {
   draw({width}: Size, styles: Styles): Text[] {
     const {items, first} = this.found
     if (items.length === 0) return []
+
     const rows = items.map(({cells, problem}) => ({cells, severity: problem?.severity}))
     return renderList(this.source.head, rows, {
       ...this.source.layout,
@@ -133,12 +136,14 @@ export class ListView implements View {
   press(key: string, size: Size): boolean | undefined {
     const distance = getScrollDistance(key, linesOf(size))
     if (distance !== undefined) return this.move(distance, size)
+
     const {orders} = this.source
     if (key === 's') {
       const present = this.order ?? this.found.order
       this.select({order: orders[(orders.indexOf(present) + 1) % orders.length]!})
       return true
     }
+
     if (key !== 'escape' || !this.filter) return undefined
     this.select({filter: ''})
     return true
@@ -157,7 +162,11 @@ export class ListView implements View {
     const {first} = this
     const lines = linesOf(size)
     this.selected = Math.max(0, Math.min(this.selected + distance, this.found.total - 1))
-    this.first = Math.max(0, Math.min(first, this.selected, this.found.total - lines), this.selected - lines + 1)
+    this.first = Math.max(
+      0,
+      Math.min(first, this.selected, this.found.total - lines),
+      this.selected - lines + 1,
+    )
     return this.first !== first
   }
 }
@@ -166,24 +175,44 @@ export class ListView implements View {
 const linesOf = ({height}: Size) => Math.max(1, height - 1)
 
 /**
- * For each order, a function that returns the value to sort by, largest first. Of two values, the second one decides if
- * the first ones are equal. The order `name` has no function.
+ * For each order, a function that returns the value to sort by, largest first. Of two values, the
+ * second one decides if the first ones are equal. The order `name` has no function.
  */
-export type SortOrders<T> = {[order: string]: ((value: T) => Integer | [Integer, Integer]) | undefined}
+export type SortOrders<T> = {
+  [order: string]: ((value: T) => Integer | [Integer, Integer]) | undefined
+}
 
 /** Sorts by value, largest first, and equal values by name. */
-export function sortBy<T>(values: T[], value: SortOrders<T>[string], nameOf: (value: T) => string): T[] {
-  const ranked = values.map((item) => ({item, name: nameOf(item), rank: [value?.(item) ?? 0].flat()}))
+export function sortBy<T>(
+  values: T[],
+  value: SortOrders<T>[string],
+  nameOf: (value: T) => string,
+): T[] {
+  const ranked = values.map((item) => ({
+    item,
+    name: nameOf(item),
+    rank: [value?.(item) ?? 0].flat(),
+  }))
+
   const compare = ({rank: a}: (typeof ranked)[number], {rank: b}: (typeof ranked)[number]) =>
     compareIntegers(b[0]!, a[0]!) || compareIntegers(b[1] ?? 0, a[1] ?? 0)
   return ranked.sort((a, b) => compare(a, b) || (a.name < b.name ? -1 : 1)).map(({item}) => item)
 }
 
-/** The order that shows problems first, critical ones before warnings. @param size decides between equal ones */
-export const byProblem = (problem: RowProblem | undefined, size: Integer = 0): [Integer, Integer] =>
-  problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0]
+/**
+ * The order that shows problems first, critical ones before warnings.
+ *
+ * @param size decides between equal ones
+ */
+export const byProblem = (
+  problem: RowProblem | undefined,
+  size: Integer = 0,
+): [Integer, Integer] => (problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0])
 
-/** Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring case. */
+/**
+ * Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring
+ * case.
+ */
 export const matches = (name: string, filter: string): boolean =>
   isPattern(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
 
@@ -198,13 +227,24 @@ type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
 }
 
 /** A list that is read completely each time. */
-export const completeList = <T>({orders, name, read, item, complete, ...source}: Complete<T>): ListSource => ({
+export const completeList = <T>({
+  orders,
+  name,
+  read,
+  item,
+  complete,
+  ...source
+}: Complete<T>): ListSource => ({
   ...source,
   orders: Object.keys(orders),
   async read({first, count, filter, order = Object.keys(orders)[0]!}) {
     const found = (await read(filter)).filter((value) => matches(name(value), filter))
     const visible = sortBy(found, orders[order], name).slice(first, first + count)
     const shown = (await complete?.(visible)) ?? visible
-    return {items: shown.map((value) => ({name: name(value), ...item(value)})), total: found.length, order}
+    return {
+      items: shown.map((value) => ({name: name(value), ...item(value)})),
+      total: found.length,
+      order,
+    }
   },
 })

@@ -33,15 +33,18 @@ const PREVIEW = 200
 type Row = {sequence: Integer; time: number; subject: string; size: number; body: string}
 
 /**
- * Which messages are visible: the newest, the next ones of a consumer, those from a position on, or those before a
- * sequence.
+ * Which messages are visible: the newest, the next ones of a consumer, those from a position on, or
+ * those before a sequence.
  */
 type Place = 'newest' | 'next' | {from: Position} | {before: Integer}
 
 type Options = {
   /** Only messages on these subjects. */
   subjects?: string[]
-  /** Returns the first sequence that a consumer may not have processed. The messages from there on are shown first. */
+  /**
+   * Returns the first sequence that a consumer may not have processed. The messages from there on
+   * are shown first.
+   */
   next?: () => Promise<Integer>
 }
 
@@ -126,14 +129,23 @@ export class MessageView implements View {
   get actions(): KeyAction[] {
     const [subject = ''] = this.subjects
     const isExact = subject !== '' && !/[*>]/.test(subject)
-    const add: KeyAction = {key: 'a', line: `${isExact ? formatCommandLine('publish', subject) : 'publish'} `}
+    const add: KeyAction = {
+      key: 'a',
+      line: `${isExact ? formatCommandLine('publish', subject) : 'publish'} `,
+    }
     if (!this.row) return [add]
-    return [{key: 'd', line: formatCommandLine('stream rmm', this.stream, String(this.row.sequence))}, add]
+    return [
+      {key: 'd', line: formatCommandLine('stream rmm', this.stream, String(this.row.sequence))},
+      add,
+    ]
   }
 
   open(): BrowsePage | undefined {
     const {row} = this
-    return row && createPage(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
+    return (
+      row &&
+      createPage(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
+    )
   }
 
   private async read(sequence: Integer): Promise<string> {
@@ -152,66 +164,111 @@ export class MessageView implements View {
     const {firstSequence, lastSequence, messages, retention} = state
     const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
     if (wanted === this.shown && !this.isOld) return
+
     const rows: Row[] = []
     const message: Receiver['message'] = (frame, delivered) => {
       const {body} = frame
       const {sequence, time} = delivered
       const text = body.toString('utf8', 0, PREVIEW)
-      return rows.push({sequence, time, subject: frame.subject, size: body.length, body: text}) >= count
+      return (
+        rows.push({sequence, time, subject: frame.subject, size: body.length, body: text}) >= count
+      )
     }
+
     const start = await this.startOf(place, count, state)
-    if (messages > 0 && !('sequence' in start && start.sequence > lastSequence))
-      await readSlice(api, {stream, subjects, start, end: lastSequence, retention}, {message}, {warn() {}})
+    if (messages > 0 && !('sequence' in start && start.sequence > lastSequence)) {
+      await readSlice(
+        api,
+        {stream, subjects, start, end: lastSequence, retention},
+        {message},
+        {warn() {}},
+      )
+    }
+
     if (shown !== this.place || subjects[0] !== this.subjects[0]) return
     if (rows.length === 0 && typeof shown === 'object') {
       this.go('newest')
       return this.load(size)
     }
+
     const selected = rows.findIndex(({sequence}) => sequence === this.row?.sequence)
     if (this.isOld) this.selected = selectedAt(shown, rows)
     else if (selected >= 0) this.selected = selected
+
     this.selected = Math.max(0, Math.min(this.selected, rows.length - 1))
     this.rows = rows
     this.shown = wanted
     this.isOld = false
   }
 
-  private async startOf(place: Exclude<Place, 'next'>, count: number, state: SequenceRange): Promise<Position> {
+  private async startOf(
+    place: Exclude<Place, 'next'>,
+    count: number,
+    state: SequenceRange,
+  ): Promise<Position> {
     if (place !== 'newest' && 'from' in place) return place.from
+
     const {firstSequence, lastSequence} = state
     const end = place === 'newest' ? lastSequence : minus(place.before, 1)
     if (end < firstSequence) return {sequence: firstSequence}
+
     const isWhole = state.messages === minus(plus(lastSequence, 1), firstSequence)
     const messages = isWhole ? minus(plus(end, 1), firstSequence) : state.messages
     return {
-      sequence: await startOfLast(this.api, this.stream, this.subjects, count, {...state, lastSequence: end, messages}),
+      sequence: await startOfLast(this.api, this.stream, this.subjects, count, {
+        ...state,
+        lastSequence: end,
+        messages,
+      }),
     }
   }
 
   draw({width}: Size, styles: Styles): Text[] {
     if (!this.rows?.length) return []
+
     const rows = this.rows.map(({sequence, time, subject, size, body}) => ({
       cells: [String(sequence), dateTime(new Date(time)), subject, bytes(size), body],
     }))
     const head = ['Sequence', 'Time', 'Subject', 'Size', 'Body']
     const selected = this.isOld ? -1 : this.selected
-    return renderList(head, rows, {width, styles, selected, right: [0], main: 4, shorten: [2], drop: [3, 1]})
+
+    return renderList(head, rows, {
+      width,
+      styles,
+      selected,
+      right: [0],
+      main: 4,
+      shorten: [2],
+      drop: [3, 1],
+    })
   }
 
   press(key: string, {height}: Size): boolean | undefined {
     const distance = getScrollDistance(key, height - 1)
     if (distance === undefined) return undefined
     if (!this.rows || this.isOld) return false
-    const [first, last] = [this.rows[0], this.rows.at(-1)]
+
+    const first = this.rows[0]
+    const last = this.rows.at(-1)
     const next = this.selected + distance
     if (distance === -Infinity) return this.go({from: {sequence: 1}})
     if (distance === Infinity) return this.go('newest')
     if (next < 0 && first && this.selected === 0) return this.go({before: first.sequence})
-    if (next >= this.rows.length && last && this.selected === this.rows.length - 1 && this.place !== 'newest')
+    if (
+      next >= this.rows.length &&
+      last &&
+      this.selected === this.rows.length - 1 &&
+      this.place !== 'newest'
+    ) {
       return this.go({from: {sequence: plus(last.sequence, 1)}})
+    }
+
     this.selected = Math.max(0, Math.min(next, this.rows.length - 1))
     // New messages must not move the selected one.
-    if (this.place === 'newest' && next < this.rows.length - 1) this.place = {from: {sequence: first!.sequence}}
+    if (this.place === 'newest' && next < this.rows.length - 1) {
+      this.place = {from: {sequence: first!.sequence}}
+    }
+
     return false
   }
 
@@ -231,22 +288,32 @@ export class MessageView implements View {
       ignoreCase: true,
       places: ['subject', 'headers', 'body'],
     })
+
     const {lastSequence} = await streamState(api, stream)
     const after = this.row?.sequence ?? 0
+
     let found: Integer | undefined
     const message: Receiver['message'] = (frame, delivered) => {
-      if (this.decoder.finds(toStored(frame, delivered).message, matches)) found = delivered.sequence
+      if (this.decoder.finds(toStored(frame, delivered).message, matches)) {
+        found = delivered.sequence
+      }
       return found !== undefined
     }
+
     const slice = {stream, subjects, start: {sequence: plus(after, 1)}, end: lastSequence}
     if (after < lastSequence) await readSlice(api, slice, {message}, {warn() {}, interrupt})
-    if (found !== undefined) this.go({from: {sequence: found}})
-    else if (!interrupt.aborted) throw new NotFoundError(`no message after ${number(after)} contains "${text}"`)
+    if (found !== undefined) {
+      this.go({from: {sequence: found}})
+    } else if (!interrupt.aborted) {
+      throw new NotFoundError(`no message after ${number(after)} contains "${text}"`)
+    }
   }
 }
 
 /** The message to select after going to a place. */
 function selectedAt(place: Place, rows: Row[]): number {
   if (place === 'newest') return rows.length - 1
-  return place === 'next' || 'from' in place ? 0 : rows.findLastIndex(({sequence}) => sequence < place.before)
+  return place === 'next' || 'from' in place
+    ? 0
+    : rows.findLastIndex(({sequence}) => sequence < place.before)
 }

@@ -8,7 +8,12 @@ import {createLintSetup} from '../diagnosis/lint/setup.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
 import type {ClusterInfo} from '../jetstream/cluster-info.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
-import {type ConsumerInfo, consumerInfo, isPush, listReachableConsumers} from '../jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  isPush,
+  listReachableConsumers,
+} from '../jetstream/consumers.ts'
 import {hasOnlyDeadLetters} from '../jetstream/dead-letters.ts'
 import {isSystemStream} from '../jetstream/name.ts'
 import {unreachable} from '../jetstream/pages.ts'
@@ -30,16 +35,26 @@ import {
 } from './list.ts'
 import {MessageView} from './messages.ts'
 import {TextView} from './text.ts'
-import {type BrowsePage, createPage, formatCommandLine, type KeyAction, problemCell, type RowProblem} from './view.ts'
+import {
+  type BrowsePage,
+  createPage,
+  formatCommandLine,
+  type KeyAction,
+  problemCell,
+  type RowProblem,
+} from './view.ts'
 
-/** How long (ms) information about a stream is reused, so that scrolling only reads the streams that become visible. */
+/**
+ * How long (ms) information about a stream is reused, so that scrolling only reads the streams that
+ * become visible.
+ */
 const RECENT_MS = 1000
 /** How long (ms) to wait for a stream, which may have no leader. */
 const MAX_WAIT_MS = 2000
 const CONCURRENCY = 32
 /**
- * Sorted names are reused for this many times the time that sorting took, so that long lists are rarely read
- * completely.
+ * Sorted names are reused for this many times the time that sorting took, so that long lists are
+ * rarely read completely.
  */
 const RANKING_FACTOR = 20
 /** Longer lists are first shown by name, because any other order needs all streams. */
@@ -66,18 +81,26 @@ type Streams = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
 }
 
 /**
- * A list of streams, or of the buckets in them. It only reads what is visible, except to order the streams by anything
- * but their name.
+ * A list of streams, or of the buckets in them. It only reads what is visible, except to order the
+ * streams by anything but their name.
  */
 export function streamSource(api: JetStreamApi, options: Streams): ListSource {
   const {orders, isShown, label = String, item, ...source} = options
-  const [stored, delivered] = [rates(), rates()]
+  const stored = rates()
+  const delivered = rates()
   const read = cacheBriefly(async (name: string) => {
     const stream = await readStream(api, name)
     if (!stream?.info) return stream
-    const count = stream.consumers.map((consumer) => consumer.delivered?.consumer_seq ?? 0).reduce(plus, 0)
-    return {...stream, rates: {stored: stored(name, stream.info.state.last_seq), delivered: delivered(name, count)}}
+
+    const count = stream.consumers
+      .map((consumer) => consumer.delivered?.consumer_seq ?? 0)
+      .reduce(plus, 0)
+    return {
+      ...stream,
+      rates: {stored: stored(name, stream.info.state.last_seq), delivered: delivered(name, count)},
+    }
   })
+
   let ranking = {key: '', names: [] as string[], validUntil: 0}
 
   const readAll = async (names: string[]) => {
@@ -88,24 +111,35 @@ export function streamSource(api: JetStreamApi, options: Streams): ListSource {
     })
     return names.flatMap((name) => found.get(name) ?? [])
   }
+
   const rank = async (names: string[], order: string, key: string) => {
     const started = performance.now()
     if (ranking.key !== key || ranking.validUntil < started) {
-      const ranked = sortBy(await readAll(names), orders[order], ({name}) => name).map(({name}) => name)
+      const ranked = sortBy(await readAll(names), orders[order], ({name}) => name).map(
+        ({name}) => name,
+      )
       const now = performance.now()
       ranking = {key, names: ranked, validUntil: now + RANKING_FACTOR * (now - started)}
     }
     return ranking.names
   }
+
   return {
     ...source,
     orders: Object.keys(orders),
     async read({first, count, filter, order: wanted}) {
-      const names = (await streamNames(api)).filter((name) => isShown(name) && matches(label(name), filter))
+      const names = (await streamNames(api)).filter(
+        (name) => isShown(name) && matches(label(name), filter),
+      )
       const order = wanted ?? (names.length > MAX_RANKED ? 'name' : Object.keys(orders)[0]!)
       const ordered = orders[order] ? await rank(names, order, `${order} ${filter}`) : names
       const shown = await readAll(ordered.slice(first, first + count))
-      return {items: shown.map((stream) => ({name: stream.name, ...item(stream)})), total: ordered.length, order}
+
+      return {
+        items: shown.map((stream) => ({name: stream.name, ...item(stream)})),
+        total: ordered.length,
+        order,
+      }
     },
   }
 }
@@ -139,16 +173,26 @@ async function readStream(api: JetStreamApi, name: string): Promise<Known | unde
 /** The consumers of a stream. Those that cannot be reached have only their names. */
 async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
   const listing = await listReachableConsumers(api, stream)
-  const silent = unreachable(listing).map(([name]) => ({stream_name: stream, name, config: {}, created: ''}))
+  const silent = unreachable(listing).map(([name]) => ({
+    stream_name: stream,
+    name,
+    config: {},
+    created: '',
+  }))
   return [...listing.items, ...silent]
 }
 
-/** The number of messages that a consumer has not processed: not delivered yet, or not acknowledged yet. */
-const lagOf = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer => plus(num_pending, num_ack_pending)
+/**
+ * The number of messages that a consumer has not processed: not delivered yet, or not acknowledged
+ * yet.
+ */
+const lagOf = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer =>
+  plus(num_pending, num_ack_pending)
 
 const largestLag = ({consumers}: Known): Integer => consumers.map(lagOf).reduce(greatest, 0)
 
-const perSecond = (rate: number | undefined): string => (rate === undefined ? '-' : number(Math.round(rate)))
+const perSecond = (rate: number | undefined): string =>
+  rate === undefined ? '-' : number(Math.round(rate))
 
 /** Computes the rates at which several counters grow, each with its own name. */
 function rates(): (name: string, count: Integer) => number | undefined {
@@ -177,7 +221,18 @@ export function findWorstProblem({info, consumers, problem}: Known): RowProblem 
 
 export function streamList(api: JetStreamApi, decoder: Decoder): BrowsePage {
   const source = streamSource(api, {
-    head: ['Name', 'Subjects', 'Messages', 'Size', 'In/s', 'Out/s', 'Consumers', 'Lag', 'Leader', 'Problem'],
+    head: [
+      'Name',
+      'Subjects',
+      'Messages',
+      'Size',
+      'In/s',
+      'Out/s',
+      'Consumers',
+      'Lag',
+      'Leader',
+      'Problem',
+    ],
     layout: {main: 9, shorten: [1, 0], drop: [8, 3, 6, 1, 4, 5], right: [4, 5]},
     empty: `There are no streams yet. A stream stores messages, so that clients can read them later.
 
@@ -195,8 +250,12 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
       const {name, info, consumers, rates} = stream
       const problem = findWorstProblem(stream)
       const hasLetters = info && hasOnlyDeadLetters(info.config)
-      const open = () => streamPage(api, decoder, name, hasLetters ? letterTab(api, decoder, name) : {})
-      if (!info) return {cells: [name, '', '', '', '', '', '', '', '', problemCell(problem)], problem, open}
+      const open = () =>
+        streamPage(api, decoder, name, hasLetters ? letterTab(api, decoder, name) : {})
+      if (!info) {
+        return {cells: [name, '', '', '', '', '', '', '', '', problemCell(problem)], problem, open}
+      }
+
       const {config, state, cluster} = info
       const cells = [
         name,
@@ -226,14 +285,25 @@ function streamActions({config: {name}, cluster}: StreamInfo): KeyAction[] {
 }
 
 /** The command does not ask for confirmation, so the user confirms the command line. */
-const newLeader = (topic: string, cluster: ClusterInfo | null | undefined, ...names: string[]): KeyAction[] =>
-  cluster?.name ? [{key: 'l', line: `${formatCommandLine(`${topic} cluster step-down`, ...names)} `}] : []
+const newLeader = (
+  topic: string,
+  cluster: ClusterInfo | null | undefined,
+  ...names: string[]
+): KeyAction[] =>
+  cluster?.name
+    ? [{key: 'l', line: `${formatCommandLine(`${topic} cluster step-down`, ...names)} `}]
+    : []
 
 const letterTab = (api: JetStreamApi, decoder: Decoder, name: string) => ({
   'Dead Letters': () => new ListView(letterList(api, decoder, name)),
 })
 
-const streamPage = (api: JetStreamApi, decoder: Decoder, name: string, first: BrowsePage['tabs']): BrowsePage => ({
+const streamPage = (
+  api: JetStreamApi,
+  decoder: Decoder,
+  name: string,
+  first: BrowsePage['tabs'],
+): BrowsePage => ({
   title: name,
   tabs: {
     ...first,
@@ -251,7 +321,17 @@ function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): List
   const delivered = rates()
   const lags = new Map<string, number[]>()
   return completeList<ConsumerInfo>({
-    head: ['Name', 'Lag', 'Lag Over Time', 'Ack Pending', 'Redelivered', 'Out/s', 'Waiting Pulls', 'Leader', 'Problem'],
+    head: [
+      'Name',
+      'Lag',
+      'Lag Over Time',
+      'Ack Pending',
+      'Redelivered',
+      'Out/s',
+      'Waiting Pulls',
+      'Leader',
+      'Problem',
+    ],
     layout: {main: 8, shorten: [0], drop: [7, 4, 5, 6, 2, 3]},
     empty: `This stream has no consumers. A consumer delivers its messages, and remembers which ones were processed.
 
@@ -267,8 +347,12 @@ Press a to create one, or tab for the messages.`,
     name: ({name}) => name,
     async read() {
       const consumers = await readConsumers(api, stream)
-      for (const consumer of consumers.filter(({created}) => created))
-        lags.set(consumer.name, [...(lags.get(consumer.name) ?? []), Number(lagOf(consumer))].slice(-PLOTTED))
+      for (const consumer of consumers.filter(({created}) => created)) {
+        lags.set(
+          consumer.name,
+          [...(lags.get(consumer.name) ?? []), Number(lagOf(consumer))].slice(-PLOTTED),
+        )
+      }
       return consumers
     },
     item: (info) => {
@@ -285,6 +369,7 @@ Press a to create one, or tab for the messages.`,
         getLeader(cluster),
         problemCell(problem),
       ]
+
       const actions = consumerActions(info)
       return {cells, problem, actions, open: () => consumerPage(api, decoder, info, actions)}
     },
@@ -292,12 +377,16 @@ Press a to create one, or tab for the messages.`,
 }
 
 function problemOfConsumer(info: ConsumerInfo): RowProblem | undefined {
-  if (!info.created) return {severity: 'critical', text: 'cannot be reached: it has no leader, or is too slow'}
+  if (!info.created) {
+    return {severity: 'critical', text: 'cannot be reached: it has no leader, or is too slow'}
+  }
   const [worst] = worstFirst(consumerProblems(info))
   return worst && {severity: worst.severity, text: worst.evidence}
 }
 
-/** The messages of a consumer are read from its stream, so that showing them does not consume them. */
+/**
+ * The messages of a consumer are read from its stream, so that showing them does not consume them.
+ */
 function consumerPage(
   api: JetStreamApi,
   decoder: Decoder,
@@ -306,11 +395,17 @@ function consumerPage(
 ): BrowsePage {
   const {filter_subject: one, filter_subjects: several} = config
   const subjects = one ? [one] : (several ?? [])
-  const next = async () => plus((await consumerInfo(api, stream, name)).ack_floor?.stream_seq ?? 0, 1)
+  const next = async () =>
+    plus((await consumerInfo(api, stream, name)).ack_floor?.stream_seq ?? 0, 1)
+
   return {
     title: name,
     tabs: {
-      Information: () => new TextView(async () => renderConsumerInfo(await consumerInfo(api, stream, name)), actions),
+      Information: () =>
+        new TextView(
+          async () => renderConsumerInfo(await consumerInfo(api, stream, name)),
+          actions,
+        ),
       'Next Messages': () => new MessageView(api, decoder, stream, {subjects, next}),
     },
   }

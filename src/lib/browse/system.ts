@@ -17,20 +17,40 @@ import {type BrowsePage, createPage} from './view.ts'
 
 type Service = {name: string; instances: Stats[]}
 
-const sum = ({instances}: Service, field: 'num_requests' | 'num_errors' | 'processing_time'): Integer =>
-  instances.flatMap(({endpoints}) => endpoints.map((endpoint) => readInteger(endpoint[field]))).reduce(plus, 0)
+const sum = (
+  {instances}: Service,
+  field: 'num_requests' | 'num_errors' | 'processing_time',
+): Integer =>
+  instances
+    .flatMap(({endpoints}) => endpoints.map((endpoint) => readInteger(endpoint[field])))
+    .reduce(plus, 0)
 
 const averageTime = (service: Service): number =>
-  Math.round(Number(sum(service, 'processing_time')) / Math.max(1, Number(sum(service, 'num_requests'))))
+  Math.round(
+    Number(sum(service, 'processing_time')) / Math.max(1, Number(sum(service, 'num_requests'))),
+  )
 
 export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
   const services = new Services(nc, timeout)
   const describe = async (name: string) => {
-    const [infos, stats] = await allInOrder([services.all('INFO', {name}), services.all('STATS', {name})])
+    const [infos, stats] = await allInOrder([
+      services.all('INFO', {name}),
+      services.all('STATS', {name}),
+    ])
     return renderInfo(matchStats(infos.instances, stats.instances).instances)
   }
+
   const source = completeList<Service>({
-    head: ['Name', 'Version', 'Instances', 'Endpoints', 'Requests', 'Errors', 'Average Time', 'Last Error'],
+    head: [
+      'Name',
+      'Version',
+      'Instances',
+      'Endpoints',
+      'Requests',
+      'Errors',
+      'Average Time',
+      'Last Error',
+    ],
     layout: {main: 7, shorten: [0], drop: [1, 3, 2]},
     orders: {
       name: undefined,
@@ -45,7 +65,10 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
         throw error
       })
       const names = [...new Set(instances.map(({name}) => name))]
-      return names.map((name) => ({name, instances: instances.filter((instance) => instance.name === name)}))
+      return names.map((name) => ({
+        name,
+        instances: instances.filter((instance) => instance.name === name),
+      }))
     },
     item: (service) => {
       const {name, instances} = service
@@ -72,6 +95,7 @@ export function serverList(servers: Servers): BrowsePage {
     const {answers} = await collectAnswers(servers, {kind: 'VARZ', select: {id}, expect: 1})
     return answers.map(({server, data}) => renderServerInfo(server, data)).join('\n')
   }
+
   const source = completeList({
     head: ['Name', 'Cluster', 'Version', 'Conns', 'Subs', 'Mem', 'CPU %', 'Slow', 'Uptime', 'RTT'],
     layout: {shorten: [0, 1], drop: [9, 4, 2, 8, 6]},
@@ -83,7 +107,19 @@ export function serverList(servers: Servers): BrowsePage {
     },
     name: ({name}: ReturnType<typeof serverRow>) => name,
     read: async () => (await collectAnswers(servers, {kind: 'STATSZ'})).answers.map(serverRow),
-    item: ({name, id, cluster, ver, connections, subscriptions, mem, cpu, slow_consumers, uptime, rtt}) => ({
+    item: ({
+      name,
+      id,
+      cluster,
+      ver,
+      connections,
+      subscriptions,
+      mem,
+      cpu,
+      slow_consumers,
+      uptime,
+      rtt,
+    }) => ({
       cells: [
         name,
         cluster,
@@ -98,7 +134,10 @@ export function serverList(servers: Servers): BrowsePage {
       ],
       problem:
         slow_consumers > 0
-          ? {severity: 'warning', text: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`}
+          ? {
+              severity: 'warning',
+              text: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`,
+            }
           : undefined,
       open: () => createPage(name, () => new TextView(() => describe(id))),
     }),
@@ -126,7 +165,10 @@ export function connectionList(servers: Servers): BrowsePage {
       const options = {auth: true, subscriptions: true, limit: MAX_CONNECTIONS, sort: 'msgs_to'}
       const {answers} = await collectAnswers(servers, {kind: 'CONNZ', options, onePage: true})
       return answers.flatMap(({server, data}) =>
-        (data.connections as Json[]).map((whole) => ({...connectionRow(whole, server, data.now), whole})),
+        (data.connections as Json[]).map((whole) => ({
+          ...connectionRow(whole, server, data.now),
+          whole,
+        })),
       )
     },
     item: (row) => ({
@@ -141,7 +183,11 @@ export function connectionList(servers: Servers): BrowsePage {
         number(row.out_msgs),
         number(row.subscriptions),
       ],
-      open: () => createPage(`${row.server} ${row.cid}`, () => new TextView(async () => toJson(row.whole, 2))),
+      open: () =>
+        createPage(
+          `${row.server} ${row.cid}`,
+          () => new TextView(async () => toJson(row.whole, 2)),
+        ),
     }),
   })
   return createPage('Connections', () => new ListView(source))

@@ -43,9 +43,12 @@ export class TextView implements View {
 
   draw({width, height}: Size): Text[] {
     if (!this.text) return []
+
     this.height = height
-    if (width !== this.width)
+    if (width !== this.width) {
       this.lines = this.text.split('\n').flatMap((line) => fold(line.replaceAll('\t', '  '), width))
+    }
+
     this.width = width
     this.first = Math.max(0, Math.min(this.first, this.lines.length - height))
     return this.lines.slice(this.first, this.first + height)
@@ -70,13 +73,19 @@ function fold(line: string, width: number): string[] {
 /** Longer bodies are cut. */
 const MAX_BYTES = 256 * 1024
 
-/** Formats a body for reading: JSON with indentation, other text unchanged, and anything else as base64. */
+/**
+ * Formats a body for reading: JSON with indentation, other text unchanged, and anything else as
+ * base64.
+ */
 export function readable(data: Uint8Array): string {
   const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
   const rest = body.length > MAX_BYTES ? `\n… ${bytes(body.length - MAX_BYTES)} more` : ''
   const shown = body.subarray(0, MAX_BYTES)
   if (body.length === 0) return '(empty)'
-  if (!isUtf8(body)) return `${bytes(body.length)} that are not text, in base64:\n${shown.toString('base64')}${rest}`
+  if (!isUtf8(body)) {
+    return `${bytes(body.length)} that are not text, in base64:\n${shown.toString('base64')}${rest}`
+  }
+
   const value = rest ? undefined : tryJson(body.toString())
   return typeof value === 'object' && value !== null ? toJson(value, 2) : shown.toString() + rest
 }

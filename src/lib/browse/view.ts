@@ -23,14 +23,21 @@ export const KEYS = {
 export type ActionKey = keyof typeof KEYS
 
 /**
- * A command line for what is selected. If it ends with a space, the user completes it, or confirms it with Return. Any
- * other line runs at once, so its command must ask before it changes anything.
+ * A command line for what is selected. If it ends with a space, the user completes it, or confirms
+ * it with Return. Any other line runs at once, so its command must ask before it changes anything.
  */
 export type KeyAction = {key: ActionKey; line: string}
 
-/** A command line with existing names, which may look like flags or contain spaces. Flags belong to `command`. */
+/**
+ * A command line with existing names, which may look like flags or contain spaces. Flags belong to
+ * `command`.
+ */
 export const formatCommandLine = (command: string, ...names: string[]): string =>
-  [command, ...(names.some((name) => name.startsWith('-')) ? ['--'] : []), ...names.map(shellWord)].join(' ')
+  [
+    command,
+    ...(names.some((name) => name.startsWith('-')) ? ['--'] : []),
+    ...names.map(shellWord),
+  ].join(' ')
 
 /** A key that asks for a text. */
 export type Prompt = {
@@ -69,7 +76,9 @@ export interface View {
   load(size: Size): Promise<void>
   /** Returns no lines if there is nothing to show. */
   draw(size: Size, styles: Styles): Text[]
-  /** Handles a key, and returns whether other data is needed; undefined for a key without a meaning. */
+  /**
+   * Handles a key, and returns whether other data is needed; undefined for a key without a meaning.
+   */
   press(key: string, size: Size): boolean | undefined
 }
 
@@ -77,7 +86,10 @@ export interface View {
 export type BrowsePage = {title: string; tabs: {[label: string]: () => View}}
 
 /** A page with only one view. */
-export const createPage = (title: string, view: () => View): BrowsePage => ({title, tabs: {'': view}})
+export const createPage = (title: string, view: () => View): BrowsePage => ({
+  title,
+  tabs: {'': view},
+})
 
 /** How far a key moves in a list or text with this many visible lines. */
 export function getScrollDistance(key: string, lines: number): number | undefined {

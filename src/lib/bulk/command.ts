@@ -1,7 +1,12 @@
 import {CliError, describeError, Exit, ExitCode} from '../base/errors.ts'
 import {NatsCommand} from '../command.ts'
 import type {confirmation, Given} from '../flags/flags.ts'
-import {type Announcement, type Forecast, type LossPlan, reportForecasts} from '../jetstream/loss/announcement.ts'
+import {
+  type Announcement,
+  type Forecast,
+  type LossPlan,
+  reportForecasts,
+} from '../jetstream/loss/announcement.ts'
 import {shortList} from '../output/human.ts'
 import type {Text} from '../output/sanitize.ts'
 
@@ -30,7 +35,11 @@ type Flags = Given<typeof confirmation>
 
 /** Base of the commands that can change several streams or consumers at once. */
 export abstract class BulkCommand extends NatsCommand {
-  /** Asks for confirmation, and makes one change. @throws as preview */
+  /**
+   * Asks for confirmation, and makes one change.
+   *
+   * @throws as preview
+   */
   protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
     if (!flags['dry-run']) return step.run(await this.confirmChange(change, flags))
     this.reportLoss(change.forecasts ?? [])
@@ -52,18 +61,25 @@ export abstract class BulkCommand extends NatsCommand {
       if (isChange) throw new Exit(ExitCode.Different, planned)
       return planned
     }
+
     return this.runSteps(steps, await this.confirmChange(plan, flags))
   }
 
   private reportLoss(forecasts: Forecast[]): void {
-    reportForecasts(forecasts, {warn: (text) => this.warn(this.withTarget(text)), notice: this.notice})
+    reportForecasts(forecasts, {
+      warn: (text) => this.warn(this.withTarget(text)),
+      notice: this.notice,
+    })
   }
 
   /**
-   * @throws CliError after a failure or an interrupt, with the output of the steps before; 9 if a step failed after
-   *   others
+   * @throws CliError after a failure or an interrupt, with the output of the steps before; 9 if a
+   *   step failed after others
    */
-  private async runSteps<R extends object>(steps: BulkStep<R>[], announcement: Announcement): Promise<R[]> {
+  private async runSteps<R extends object>(
+    steps: BulkStep<R>[],
+    announcement: Announcement,
+  ): Promise<R[]> {
     const {interrupt} = this
     const done: R[] = []
     for (const {name, run} of steps) {
@@ -73,6 +89,7 @@ export abstract class BulkCommand extends NatsCommand {
       } catch (error) {
         const {message, hint, exitCode, stack} = describeError(error)
         if (stack) throw error
+
         const later = steps.slice(done.length + 1).map((step) => step.name)
         if (later.length > 0) this.warn(`Unchanged: ${shortList(later).join(', ')}`)
         const isPartial = done.length > 0 && !interrupt.aborted
@@ -83,6 +100,7 @@ export abstract class BulkCommand extends NatsCommand {
         })
       }
     }
+
     return done
   }
 }

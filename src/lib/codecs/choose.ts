@@ -9,7 +9,9 @@ export type DecodeOptions = SchemaOptions & {
   decodeContext?: string
 }
 
-/** --schema replaces the schemas of the context; --import-path is searched before its import paths. */
+/**
+ * --schema replaces the schemas of the context; --import-path is searched before its import paths.
+ */
 export function chooseSchemas(flags: DecodeFlags, saved: SavedContext | undefined): SchemaOptions {
   const {schema = [], import_path: savedPaths = []} = saved?.context ?? {}
   return {
@@ -21,7 +23,10 @@ export function chooseSchemas(flags: DecodeFlags, saved: SavedContext | undefine
 }
 
 /** Combines the flags with the defaults of a context. Returns undefined if nothing is decoded. */
-export function chooseDecoding(flags: DecodeFlags, saved: SavedContext | undefined): DecodeOptions | undefined {
+export function chooseDecoding(
+  flags: DecodeFlags,
+  saved: SavedContext | undefined,
+): DecodeOptions | undefined {
   const schemas = chooseSchemas(flags, saved)
   const decode = flags.decode ?? (saved?.context.decode || undefined)
   if (decode === 'none' || (decode === undefined && !schemas.schema?.length)) return undefined

@@ -28,7 +28,10 @@ type Options = DecodeOptions & {
   warn: (text: string) => void
 }
 
-/** The code for all formats that bodies can have. Loaded in advance, because messages are processed synchronously. */
+/**
+ * The code for all formats that bodies can have. Loaded in advance, because messages are processed
+ * synchronously.
+ */
 type Loaded = {
   codecs: Map<string | undefined, Codec>
   compressions: Map<string | undefined, Compression>
@@ -70,13 +73,22 @@ export class Decoder {
   /** @throws UsageError for unknown formats; CliError for an unreadable schema */
   static async open(options: Options): Promise<Decoder> {
     const {decode, decodeContext, isOnlyHinting} = options
-    const where = decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
+    const where =
+      decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
     const kind = decode === undefined ? {} : parseDecode(decode, where)
-    const schemas = await Schemas.open(options, decodeContext === undefined ? kind?.format : undefined)
-    const withoutSchema = await loadSchemaless((name) => !kind || (kind.format === name && !schemas.has(name)))
+    const schemas = await Schemas.open(
+      options,
+      decodeContext === undefined ? kind?.format : undefined,
+    )
+    const withoutSchema = await loadSchemaless(
+      (name) => !kind || (kind.format === name && !schemas.has(name)),
+    )
     const codecs = await loadCodecs((name) => !kind || kind.format === name)
+
     // If the flag names no compression, headers can.
-    const compressions = await loadCompressions((name) => !isOnlyHinting && (kind?.compression ?? name) === name)
+    const compressions = await loadCompressions(
+      (name) => !isOnlyHinting && (kind?.compression ?? name) === name,
+    )
     return new Decoder(options, kind, {codecs, compressions, schemas, withoutSchema})
   }
 
@@ -91,13 +103,15 @@ export class Decoder {
   /** The type of the values for filters. Formats without a schema can have any. */
   get type(): ValueType {
     const {codecs, schemas, withoutSchema} = this.loaded
-    const types = [...schemas.listCodecs(), ...codecs.values(), ...withoutSchema.values()].map(({type}) => type ?? ANY)
+    const types = [...schemas.listCodecs(), ...codecs.values(), ...withoutSchema.values()].map(
+      ({type}) => type ?? ANY,
+    )
     return types.length > 0 && !this.kind?.isHex ? union(...types) : ANY
   }
 
   /**
-   * Decodes the body of a message for its output: replaces it with JSON, indented for text, or with --json adds
-   * `decoded`. A body that cannot be decoded stays as it is.
+   * Decodes the body of a message for its output: replaces it with JSON, indented for text, or with
+   * --json adds `decoded`. A body that cannot be decoded stays as it is.
    */
   apply(message: Message): void {
     const {form} = this.options
@@ -108,29 +122,44 @@ export class Decoder {
         this.hint(message)
         return
       }
+
       message.inspect = decoded.inspect
-      if (form === 'json') message.decoded = printJson(decoded.value)
-      else message.data = decoded.bytes ?? Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
+      if (form === 'json') {
+        message.decoded = printJson(decoded.value)
+      } else {
+        message.data =
+          decoded.bytes ?? Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
+      }
     } catch (error) {
       this.failures++
-      this.report('failure', `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`)
+      this.report(
+        'failure',
+        `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`,
+      )
     }
   }
 
   private hint({data}: Message): void {
     if (this.options.form !== 'text' || !this.isOnlyHinting || this.reported.has('hint')) return
     if (isUtf8(data) && !CONTROL.test(Buffer.from(data).toString('latin1'))) return
-    this.report('hint', 'This body is not text: --decode FORMAT shows it as JSON, and --decode hex shows its bytes')
+    this.report(
+      'hint',
+      'This body is not text: --decode FORMAT shows it as JSON, and --decode hex shows its bytes',
+    )
   }
 
-  /** The value that --json prints as `decoded`; undefined if there is none. @throws Error if it cannot be decoded */
+  /**
+   * The value that --json prints as `decoded`; undefined if there is none.
+   *
+   * @throws Error if it cannot be decoded
+   */
   decodeValue(message: Message): unknown {
     return this.decode(message)?.value
   }
 
   /**
-   * Whether a message fulfills a condition. If the condition needs the body and that cannot be decoded, it does not,
-   * not even for `not decoded.paid`.
+   * Whether a message fulfills a condition. If the condition needs the body and that cannot be
+   * decoded, it does not, not even for `not decoded.paid`.
    *
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
@@ -141,8 +170,8 @@ export class Decoder {
   }
 
   /**
-   * Whether a search finds something in a message or its decoded body. If that cannot be decoded, it searches the body
-   * as it is.
+   * Whether a search finds something in a message or its decoded body. If that cannot be decoded,
+   * it searches the body as it is.
    */
   finds(message: Message, search: (message: Message) => boolean): boolean {
     const {result, problem} = this.evaluate(message, (decoded) =>
@@ -153,6 +182,7 @@ export class Decoder {
         },
       }),
     )
+
     // A message that was found is printed, which reports the problem.
     if (problem && !result) this.miss(message, problem)
     return result
@@ -200,20 +230,26 @@ export class Decoder {
   }
 
   /**
-   * Returns undefined if there is nothing to decode. @throws Error that names the format that the body does not have
+   * Returns undefined if there is nothing to decode.
+   *
+   * @throws Error that names the format that the body does not have
    */
   private decode(message: Message, view: View = 'printed'): Decoded | undefined {
     const {kind, isOnlyHinting} = this
     if (isOnlyHinting) return undefined
     const {subject, headers, data} = message
     const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-    if (kind?.isHex) return this.toHex(kind.compression ? this.decompress(body, kind.compression) : body)
+    if (kind?.isHex) {
+      return this.toHex(kind.compression ? this.decompress(body, kind.compression) : body)
+    }
 
     const declared = readBodyKind(headers)
     const codec = this.chooseCodec(message, declared?.format)
     if (data.length === 0 && !codec?.mayBeEmpty) return undefined
     const compression = kind?.compression ?? declared?.compression
-    const decompressed = compression ? this.decompress(body, compression) : this.decompressDetected(body, codec)
+    const decompressed = compression
+      ? this.decompress(body, compression)
+      : this.decompressDetected(body, codec)
     if (!codec) return decompressed && {value: toTextOrBase64(decompressed), bytes: decompressed}
 
     const bytes = decompressed ?? body
@@ -224,7 +260,8 @@ export class Decoder {
   }
 
   /**
-   * --decode names the format of all bodies, except for those with a schema for their subject or header.
+   * --decode names the format of all bodies, except for those with a schema for their subject or
+   * header.
    *
    * @param declared the format in the headers
    */
@@ -235,7 +272,12 @@ export class Decoder {
     const codec = codecs.get(format)
     if (codec && (!wanted || declared === wanted)) return codec
     if (codec) return schemas.findSpecific(message) ?? codec
-    return schemas.find(message, format) ?? (wanted && schemas.findSpecific(message)) ?? withoutSchema.get(format)
+
+    return (
+      schemas.find(message, format) ??
+      (wanted && schemas.findSpecific(message)) ??
+      withoutSchema.get(format)
+    )
   }
 
   private decompress(body: Buffer, name: CompressionName): Buffer {
@@ -262,7 +304,13 @@ export class Decoder {
 
   /** Reports only the first message with each kind of problem. */
   private report(problem: string, text: string): void {
-    if (this.reported.has(problem) || (this.reported.size >= MAX_REPORTS && problem !== 'failure')) return
+    if (
+      this.reported.has(problem) ||
+      (this.reported.size >= MAX_REPORTS && problem !== 'failure')
+    ) {
+      return
+    }
+
     this.reported.add(problem)
     this.options.warn(text)
   }
@@ -287,7 +335,9 @@ const toTextOrBase64 = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ?
 
 /** Undefined if there is no value. */
 const toText = (value: unknown): Buffer | undefined =>
-  value === undefined ? undefined : Buffer.from(typeof value === 'string' ? value : printJson(value))
+  value === undefined
+    ? undefined
+    : Buffer.from(typeof value === 'string' ? value : printJson(value))
 
 function readAs<T>(format: string, read: () => T): T {
   try {

@@ -12,8 +12,8 @@ export type DecodedCheck = (message: Message, decoded: unknown) => void
 const DECODINGS = ['auto', 'json', 'msgpack', 'cbor', 'hex', 'protobuf']
 
 /**
- * Returns a check for records with the field `decoded`, which is not sent: it throws a CliError if somebody has edited
- * that field, and warns once if it cannot tell.
+ * Returns a check for records with the field `decoded`, which is not sent: it throws a CliError if
+ * somebody has edited that field, and warns once if it cannot tell.
  *
  * @param hint how to send the edited value
  */
@@ -22,8 +22,11 @@ export async function openDecodedCheck(
   hint: string,
   warn: (text: string) => void,
 ): Promise<DecodedCheck> {
-  const open = (decode: string, schemas: SchemaOptions) => Decoder.open({...schemas, decode, form: 'json', warn() {}})
-  const decoders = await Promise.all(DECODINGS.map((decode) => open(decode, decode === 'auto' ? options : {})))
+  const open = (decode: string, schemas: SchemaOptions) =>
+    Decoder.open({...schemas, decode, form: 'json', warn() {}})
+  const decoders = await Promise.all(
+    DECODINGS.map((decode) => open(decode, decode === 'auto' ? options : {})),
+  )
   if (options.schema?.length) decoders.push(await open('auto', {...options, printsDefaults: true}))
   let hasWarned = false
 
@@ -36,10 +39,17 @@ export async function openDecodedCheck(
     }
 
     if (isDecodable(message, values, Boolean(options.schema?.length))) {
-      throw new CliError('"decoded" is not the value of the body, which would be sent unchanged', {hint})
+      throw new CliError('"decoded" is not the value of the body, which would be sent unchanged', {
+        hint,
+      })
     }
-    if (!hasWarned)
-      warn(`WARNING: "decoded" is ignored, and cannot be compared with the body without --schema: ${hint}`)
+
+    if (!hasWarned) {
+      warn(
+        `WARNING: "decoded" is ignored, and cannot be compared with the body without --schema: ${hint}`,
+      )
+    }
+
     hasWarned = true
   }
 }
@@ -52,13 +62,25 @@ function tryDecoding(decoder: Decoder, message: Message): unknown {
   }
 }
 
-/** Whether the true value of a body is among these. @param values in the order of DECODINGS */
-function isDecodable({headers}: Message, [auto, json, msgpack, cbor]: unknown[], hasSchema: boolean): boolean {
+/**
+ * Whether the true value of a body is among these.
+ *
+ * @param values in the order of DECODINGS
+ */
+function isDecodable(
+  {headers}: Message,
+  [auto, json, msgpack, cbor]: unknown[],
+  hasSchema: boolean,
+): boolean {
   const format = readBodyKind(headers)?.format
   if (format === 'protobuf' || format === 'avro') return hasSchema && auto !== undefined
   if (format || (hasSchema && auto !== undefined)) return auto !== undefined
+
   // Short bodies of any format are valid numbers in MessagePack and CBOR.
-  return json !== undefined || [msgpack, cbor].some((value) => typeof value === 'object' && value !== null)
+  return (
+    json !== undefined ||
+    [msgpack, cbor].some((value) => typeof value === 'object' && value !== null)
+  )
 }
 
 /** Programs such as jq may sort keys and round large numbers. */
@@ -68,12 +90,17 @@ function isSameValue(one: unknown, other: unknown): boolean {
       ? one === other
       : isNumber(one) && isNumber(other) && Number(one) === Number(other)
   }
-  if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) return toJson(one) === toJson(other)
+  if (typeof one !== 'object' || typeof other !== 'object' || !one || !other) {
+    return toJson(one) === toJson(other)
+  }
   if (Array.isArray(one) !== Array.isArray(other)) return false
 
   const entries = Object.entries(one).filter(([, value]) => value !== undefined)
   const others = new Map(Object.entries(other))
-  return entries.length === others.size && entries.every(([key, value]) => isSameValue(value, others.get(key)))
+  return (
+    entries.length === others.size &&
+    entries.every(([key, value]) => isSameValue(value, others.get(key)))
+  )
 }
 
 const isNumber = (value: unknown) => typeof value === 'number' || typeof value === 'bigint'

@@ -32,12 +32,26 @@ export class Encoder implements BodyEncoder {
     const kind = parseKind(encode, '--encode')
     const {format, compression} = kind
     const schemas = await Schemas.open(options, format)
-    if ((format === 'protobuf' || format === 'avro') && !schemas.has(format)) throw needsSchema(format)
+    if ((format === 'protobuf' || format === 'avro') && !schemas.has(format)) {
+      throw needsSchema(format)
+    }
+
     const codec = (await loadCodecs((name) => name === format)).get(format)
-    const compress = (await loadCompressions((name) => name === compression)).get(compression)?.compress
-    if (compression && !compress)
-      throw new UsageError(`--encode: ${compression} needs Node 22.15 or later`, 'update Node, or use gzip')
-    return new Encoder(kind, (subject, headers) => codec ?? findCodec(schemas, {subject, headers}, format), compress)
+    const compress = (await loadCompressions((name) => name === compression)).get(
+      compression,
+    )?.compress
+    if (compression && !compress) {
+      throw new UsageError(
+        `--encode: ${compression} needs Node 22.15 or later`,
+        'update Node, or use gzip',
+      )
+    }
+
+    return new Encoder(
+      kind,
+      (subject, headers) => codec ?? findCodec(schemas, {subject, headers}, format),
+      compress,
+    )
   }
 
   /** @throws UsageError if the body is not JSON, or does not fit the schema */
@@ -52,12 +66,15 @@ export class Encoder implements BodyEncoder {
     const codec = this.codecFor(subject, headers)
     const text = decodeText(body, 'the body')
     parseDocument('the body', text, undefined, ExitCode.Usage)
+
     // Keep the text, so that numbers keep all their digits.
     if (format === 'json') return Buffer.from(text)
     try {
       return encodeJson(text, codec)
     } catch (error) {
-      throw new UsageError(`the body cannot be written as ${codec.name}: ${(error as Error).message}`)
+      throw new UsageError(
+        `the body cannot be written as ${codec.name}: ${(error as Error).message}`,
+      )
     }
   }
 }
@@ -71,6 +88,8 @@ function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['f
   }
   if (codec) return codec
 
-  const hint = schemas.dependsOnHeaders ? 'add the header that selects the schema with -H' : undefined
+  const hint = schemas.dependsOnHeaders
+    ? 'add the header that selects the schema with -H'
+    : undefined
   throw new UsageError(`--schema has no ${format} schema for the subject ${message.subject}`, hint)
 }

@@ -5,7 +5,15 @@ import {isoTime} from '../base/units.ts'
 import {Condition} from '../expression/condition.ts'
 import {PRINTED} from '../expression/evaluate.ts'
 import {HEADERS, HeaderFields} from '../expression/headers.ts'
-import {NIL, NUMBER, objectType, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from '../expression/types.ts'
+import {
+  NIL,
+  NUMBER,
+  objectType,
+  TEXT,
+  TEXT_OR_NUMBER,
+  TIME,
+  type ValueType,
+} from '../expression/types.ts'
 import type {Message} from '../message/headers.ts'
 import type {Decoder} from './decoder.ts'
 import {findPrintedField, pairObjects} from './printed-fields.ts'
@@ -125,16 +133,24 @@ export class MessageFilter {
     const {decoder, fields} = options
     this.options = options
     try {
-      this.condition = new Condition(source, objectType(decoder ? {...fields, decoded: decoder.type} : fields))
+      this.condition = new Condition(
+        source,
+        objectType(decoder ? {...fields, decoded: decoder.type} : fields),
+      )
     } catch (error) {
-      if (decoder || !/^--expression: unknown name decoded\n/.test((error as Error).message)) throw error
-      throw new UsageError('--expression: "decoded" needs a format', 'add --decode json, or another format')
+      if (decoder || !/^--expression: unknown name decoded\n/.test((error as Error).message)) {
+        throw error
+      }
+      throw new UsageError(
+        '--expression: "decoded" needs a format',
+        'add --decode json, or another format',
+      )
     }
   }
 
   /**
-   * A message for which the expression fails does not match, because it must not end the output. The first one is
-   * reported.
+   * A message for which the expression fails does not match, because it must not end the output.
+   * The first one is reported.
    *
    * @throws UsageError instead, if the filter is strict
    */
@@ -142,6 +158,7 @@ export class MessageFilter {
     const {decoder, isStrict} = this.options
     const {observer} = this.condition
     const {message} = scope
+
     if (!decoder || !message) {
       const isMatch = this.holds(scope)
       if (scope.isMessageUsed || message) observer.observe(scope)
@@ -152,6 +169,7 @@ export class MessageFilter {
       scope.useDecoder(decoder, inspect)
       return this.holds(scope)
     })
+
     // Decoding only to look for a field is slow. It is worth it if the alternative is a refusal.
     if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
     observer.observe(scope, scope.body !== undefined)
@@ -164,7 +182,9 @@ export class MessageFilter {
     } catch (error) {
       const {message} = error as Error
       const where = scope.message ? ` on "${scope.message.subject}"` : ''
-      if (this.options.isStrict) throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
+      if (this.options.isStrict) {
+        throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
+      }
 
       if (!this.hasFailed) this.options.warn(`A message${where} does not match: ${message}`)
       this.hasFailed = true

@@ -9,18 +9,25 @@ export const decodeFlags = {
     'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip; hex shows bytes',
   ),
   ...schemaFlags,
-  'emit-defaults': Flags.boolean({summary: 'Also print Protobuf fields that have their default value'}),
+  'emit-defaults': Flags.boolean({
+    summary: 'Also print Protobuf fields that have their default value',
+  }),
 }
 
 export type DecodeFlags = Given<typeof decodeFlags>
 
 /** Flags of commands that print received messages. */
 export const printFlags = {
-  format: text('TEMPLATE', `Print each message like this: '{{TimeStamp}} {{Subject}} {{Header "Customer"}} {{Body}}'`),
+  format: text(
+    'TEMPLATE',
+    `Print each message like this: '{{TimeStamp}} {{Subject}} {{Header "Customer"}} {{Body}}'`,
+  ),
   ...decodeFlags,
 }
 
-export const PRINT_CONTRADICTIONS: Contradictions<typeof printFlags & {json: unknown; raw: unknown}> = {
+export const PRINT_CONTRADICTIONS: Contradictions<
+  typeof printFlags & {json: unknown; raw: unknown}
+> = {
   format: ['json', 'raw'],
 }
 

@@ -30,50 +30,72 @@ const COMPRESSIONS: {[name in CompressionName]: [string, ...string[]]} = {
 const formats = Object.keys(FORMATS) as FormatName[]
 const compressions = Object.keys(COMPRESSIONS) as CompressionName[]
 
-/** Checks the value of --decode, or of its default in a context; undefined for `auto` and `none`. @throws UsageError */
+/**
+ * Checks the value of --decode, or of its default in a context; undefined for `auto` and `none`.
+ *
+ * @throws UsageError
+ */
 export function parseDecode(text: string, where = '--decode'): Decoding | undefined {
   if (['auto', 'none', ''].includes(text.trim())) return undefined
+
   const names = text.split(',').map((name) => name.trim())
   const others = names.filter((name) => name !== 'hex')
   const kind =
-    others.length > 0 ? parseKind(others.join(), where, '; hex shows bytes; auto and none are written alone') : {}
+    others.length > 0
+      ? parseKind(others.join(), where, '; hex shows bytes; auto and none are written alone')
+      : {}
   if (others.length === names.length) return kind
-  if (kind.format) throw new UsageError(`${where}: ${quote(text)} has two formats`, 'give one of them')
+  if (kind.format) {
+    throw new UsageError(`${where}: ${quote(text)} has two formats`, 'give one of them')
+  }
+
   return {...kind, isHex: true}
 }
 
-/** Reads `msgpack`, `gzip` or `json,gzip`; the order does not matter. @throws UsageError that names the flag */
+/**
+ * Reads `msgpack`, `gzip` or `json,gzip`; the order does not matter.
+ *
+ * @throws UsageError that names the flag
+ */
 export function parseKind(text: string, where: string, more = ''): BodyKind {
   const kind: BodyKind = {}
   for (const name of text.split(',').map((part) => part.trim())) {
     const format = formats.find((known) => known === name)
     const compression = compressions.find((known) => known === name)
-    if (!format && !compression)
+    if (!format && !compression) {
       throw new UsageError(
         `${where}: ${quote(name)} is not a format`,
         `known: ${formats.join(', ')}, and the compressions ${compressions.join(', ')}; both are written json,gzip${more}`,
       )
-    if ((format && kind.format) || (compression && kind.compression))
+    }
+    if ((format && kind.format) || (compression && kind.compression)) {
       throw new UsageError(
         `${where}: ${quote(text)} has two ${format ? 'formats' : 'compressions'}`,
         'give one of them',
       )
+    }
+
     Object.assign(kind, format ? {format} : {compression})
   }
   return kind
 }
 
 /**
- * The kind of a body according to its headers. Parts that they do not name are absent. Undefined for an unknown
- * compression.
+ * The kind of a body according to its headers. Parts that they do not name are absent. Undefined
+ * for an unknown compression.
  */
 export function readBodyKind(headers: HeaderList = []): BodyKind | undefined {
-  const headerOf = (wanted: string) => headers.find(([name]) => name.toLowerCase() === wanted)?.[1].toLowerCase()
+  const headerOf = (wanted: string) =>
+    headers.find(([name]) => name.toLowerCase() === wanted)?.[1].toLowerCase()
   const coding = headerOf('content-encoding')?.trim() || 'identity'
   const compression = compressions.find((name) => COMPRESSIONS[name].includes(coding))
   if (!compression && coding !== 'identity') return undefined
+
   // CloudEvents in binary mode have the type in an attribute.
-  const type = (headerOf('content-type') ?? headerOf('ce-datacontenttype') ?? '').split(';', 1)[0]!.trim()
+  const type = (headerOf('content-type') ?? headerOf('ce-datacontenttype') ?? '')
+    .split(';', 1)[0]!
+    .trim()
+
   // The types of many services end with their format: application/problem+json.
   const format = formats.find((name) => FORMATS[name].includes(type) || type.endsWith(`+${name}`))
   return {format, compression}
@@ -86,7 +108,9 @@ const MAGIC_BYTES: [CompressionName, Buffer][] = [
 
 /** Recognizes a compression by the first bytes of a body. */
 export function detectCompression(body: Buffer): CompressionName | undefined {
-  return MAGIC_BYTES.find(([, magic]) => body[0] === magic[0] && body.subarray(0, magic.length).equals(magic))?.[0]
+  return MAGIC_BYTES.find(
+    ([, magic]) => body[0] === magic[0] && body.subarray(0, magic.length).equals(magic),
+  )?.[0]
 }
 
 /** The headers from which `readBodyKind` reads this kind. */

@@ -25,12 +25,15 @@ export const loadCodecs = (isWanted: (name: string) => boolean) => load(CODECS, 
 export const loadSchemaless = (isWanted: (name: FormatName) => boolean) =>
   load(SCHEMALESS, (name) => isWanted(name as FormatName))
 
-export const loadCompressions = (isWanted: (name: string) => boolean) => load(COMPRESSIONS, isWanted)
+export const loadCompressions = (isWanted: (name: string) => boolean) =>
+  load(COMPRESSIONS, isWanted)
 
 async function load<T>(
   loaders: {[name: string]: () => Promise<T>},
   isWanted: (name: string) => boolean,
 ): Promise<Map<string | undefined, T>> {
   const wanted = Object.entries(loaders).filter(([name]) => isWanted(name))
-  return new Map(await Promise.all(wanted.map(async ([name, open]) => [name, await open()] as const)))
+  return new Map(
+    await Promise.all(wanted.map(async ([name, open]) => [name, await open()] as const)),
+  )
 }

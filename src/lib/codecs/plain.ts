@@ -6,18 +6,23 @@ import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
 export type PlainMap = {[key: string]: unknown}
 
-/** The note for a body with a key that replaces another. Without the key, so that a run reports it once. */
+/**
+ * The note for a body with a key that replaces another. Without the key, so that a run reports it
+ * once.
+ */
 export const REPEATED_KEY = 'has a key twice in one map, and is shown with the last value'
 
 /** NaN and the infinities become text. */
-export const toPlainNumber = (value: number): number | string => (Number.isFinite(value) ? value : String(value))
+export const toPlainNumber = (value: number): number | string =>
+  Number.isFinite(value) ? value : String(value)
 
 const MILLISECOND = 1_000_000n
 
 /** Dates reach 100,000,000 days from 1970. */
 const MAX_TIME = 8_640_000_000_000_000_000_000n
 
-export const canFormatTime = (nanoseconds: bigint): boolean => nanoseconds <= MAX_TIME && nanoseconds >= -MAX_TIME
+export const canFormatTime = (nanoseconds: bigint): boolean =>
+  nanoseconds <= MAX_TIME && nanoseconds >= -MAX_TIME
 
 /** Formats nanoseconds since the epoch as RFC 3339, without a fraction of zeros. */
 export function toTime(nanoseconds: bigint): string {
@@ -28,7 +33,11 @@ export function toTime(nanoseconds: bigint): string {
 
 const MAX_NUMBER_BYTES = Math.floor(MAX_DIGITS / Math.log10(256))
 
-/** Reads a whole number without a sign, with its highest byte first. @throws Error if it has too many digits */
+/**
+ * Reads a whole number without a sign, with its highest byte first.
+ *
+ * @throws Error if it has too many digits
+ */
 export function readUnsigned(bytes: Buffer): bigint {
   if (bytes.length > MAX_NUMBER_BYTES) throw tooManyDigits()
   return BigInt(`0x0${bytes.toString('hex')}`)
@@ -49,7 +58,8 @@ export function setKey(map: PlainMap, key: string, value: unknown): void {
     return
   }
 
-  // For the key "1000", engines allocate an array of 12 KB, unless the object has had a much higher one.
+  // For the key "1000", engines allocate an array of 12 KB, unless the object has had a much higher
+  // one.
   if (key.length > 1 && key.length < 5 && key.charCodeAt(0) <= 0x39 && !(LAST_INDEX in map)) {
     map[LAST_INDEX] = null
     delete map[LAST_INDEX]

@@ -6,7 +6,8 @@ import type {PlainMap} from './plain.ts'
 const ESCAPE_LENGTH = 6
 
 /**
- * Formats a decoded value as JSON of a limited size. It is on one line if it would be too large with indentation.
+ * Formats a decoded value as JSON of a limited size. It is on one line if it would be too large
+ * with indentation.
  *
  * @throws Error if it is too large even then
  */
@@ -19,7 +20,8 @@ export function printJson(value: unknown, indent?: number): string {
 }
 
 /**
- * Like JSON.stringify, with bigints. toJson would print a map with the key `isLosslessNumber` as `[object Object]`.
+ * Like JSON.stringify, with bigints. toJson would print a map with the key `isLosslessNumber` as
+ * `[object Object]`.
  *
  * @param outer the line break and indentation of the value
  */
@@ -42,9 +44,13 @@ function stringify(value: unknown, step: string, outer: string): string {
 }
 
 /** Unlike `join`, it does not copy the texts, which would happen once for each level. */
-const concatenate = (texts: string[], separator: string) => texts.reduce((all, text) => all + separator + text)
+const concatenate = (texts: string[], separator: string) =>
+  texts.reduce((all, text) => all + separator + text)
 
-/** @throws Error if the JSON of a value would be too large. Numbers are left out, because they have other limits. */
+/**
+ * @throws Error if the JSON of a value would be too large. Numbers are left out, because they have
+ *   other limits.
+ */
 export function checkPrintedSize(value: unknown): Size {
   // Most values are so small that their texts need not be read.
   let size = counted && counted.value === value ? counted.size : new Size(value, false)
@@ -53,7 +59,9 @@ export function checkPrintedSize(value: unknown): Size {
     size = new Size(value, true)
   }
 
-  if (size.characters > MAX_PRINTED) throw new Error(`it has more than ${bytes(MAX_PRINTED)} as JSON`)
+  if (size.characters > MAX_PRINTED) {
+    throw new Error(`it has more than ${bytes(MAX_PRINTED)} as JSON`)
+  }
   return size
 }
 
@@ -105,6 +113,7 @@ class Size {
         this.add((value as PlainMap)[key], level)
       }
     }
+
     this.lines += lines
     this.levels += lines * level
   }

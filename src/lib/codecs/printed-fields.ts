@@ -5,10 +5,15 @@ import {isContainer, type ObjectFields, readField} from '../expression/values.ts
  * with their default value, and each field under all its names.
  */
 
-const toJsonName = (name: string): string => name.replace(/_+(.?)/g, (_, letter: string) => letter.toUpperCase())
+const toJsonName = (name: string): string =>
+  name.replace(/_+(.?)/g, (_, letter: string) => letter.toUpperCase())
 
 /** The printed value of a field of an inspected object; undefined if it is not printed. */
-export function findPrintedField(inspected: unknown, printed: unknown, key: string | number): unknown {
+export function findPrintedField(
+  inspected: unknown,
+  printed: unknown,
+  key: string | number,
+): unknown {
   const same = readField(printed, key)
   if (same !== undefined || typeof key === 'number' || !isContainer(printed)) return same
 
@@ -16,7 +21,9 @@ export function findPrintedField(inspected: unknown, printed: unknown, key: stri
   if (value === undefined) return undefined
 
   const jsonName = key.includes('_') ? toJsonName(key) : key
-  if (jsonName !== key && readField(inspected, jsonName) === value) return readField(printed, jsonName)
+  if (jsonName !== key && readField(inspected, jsonName) === value) {
+    return readField(printed, jsonName)
+  }
   if (!value) return undefined
 
   // The schema can choose any JSON name. The field has the same value under both.
@@ -34,6 +41,8 @@ export function pairObjects(
   pairs.set(inspected, printed)
 
   const keys = Array.isArray(inspected) ? inspected.keys() : Object.getOwnPropertyNames(inspected)
-  for (const key of keys) pairObjects(readField(inspected, key), findPrintedField(inspected, printed, key), pairs)
+  for (const key of keys) {
+    pairObjects(readField(inspected, key), findPrintedField(inspected, printed, key), pairs)
+  }
   return pairs
 }

@@ -23,16 +23,19 @@ type Options = {
 }
 
 /**
- * @throws UsageError for wrong values of --format, --decode, --schema and --expression; CliError for an unreadable
- *   schema
+ * @throws UsageError for wrong values of --format, --decode, --schema and --expression; CliError
+ *   for an unreadable schema
  */
 export async function openPrinting(options: Options): Promise<Printing> {
   const {kind, decoding, mayHint, expression, warn} = options
   const form = options.format === undefined ? options.form : 'raw'
   const decoder = decoding && (await Decoder.open({...decoding, form, warn}))
   const findField = (path: string) => compileField(path, decoder?.type ?? ANY)
-  const format = options.format === undefined ? undefined : new Format(options.format, kind, findField)
-  const filter = expression === undefined ? undefined : openFilter(expression, decoder, warn, kind !== 'message')
-  const hinting = mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, warn}) : undefined
+  const format =
+    options.format === undefined ? undefined : new Format(options.format, kind, findField)
+  const filter =
+    expression === undefined ? undefined : openFilter(expression, decoder, warn, kind !== 'message')
+  const hinting =
+    mayHint && !format ? await Decoder.open({isOnlyHinting: true, form, warn}) : undefined
   return {form: options.form, format, decoder: decoder ?? hinting, filter}
 }

@@ -21,7 +21,11 @@ export type SchemaOptions = {
 type Addressed = {subject: string; headers?: HeaderList}
 
 /** The codec of a schema, and the messages whose bodies have it. */
-type Schema = SchemaFlag & {format: FormatName; isFor: (message: Addressed) => boolean; codec: Codec}
+type Schema = SchemaFlag & {
+  format: FormatName
+  isFor: (message: Addressed) => boolean
+  codec: Codec
+}
 
 /** The schemas of `--schema`, by subject and header. */
 export class Schemas {
@@ -32,19 +36,26 @@ export class Schemas {
   }
 
   /**
-   * @param format the one that the bodies have, if it is known. Of a context, only schemas of this format are used
+   * @param format the one that the bodies have, if it is known. Of a context, only schemas of this
+   *   format are used
    * @throws UsageError for an invalid flag; CliError for an unreadable file
    */
   static async open(options: SchemaOptions, format?: FormatName): Promise<Schemas> {
     const {schema = [], context} = options
     try {
-      const flags = schema.map(parseSchemaFlag).map((flag) => ({...flag, format: findFormat(flag.file, format)}))
-      const used = context !== undefined && format ? flags.filter((flag) => flag.format === format) : flags
+      const flags = schema
+        .map(parseSchemaFlag)
+        .map((flag) => ({...flag, format: findFormat(flag.file, format)}))
+      const used =
+        context !== undefined && format ? flags.filter((flag) => flag.format === format) : flags
       return new Schemas(await Promise.all(used.map((flag) => openSchema(flag, flags, options))))
     } catch (error) {
       if (context === undefined || !(error instanceof CliError)) throw error
       const hint = `correct it with \`nats context add ${context} --schema FILE\`, or ignore it with --decode none`
-      throw new CliError(`schema in the context "${context}": ${error.message}`, {exitCode: error.exitCode, hint})
+      throw new CliError(`schema in the context "${context}": ${error.message}`, {
+        exitCode: error.exitCode,
+        hint,
+      })
     }
   }
 
@@ -83,14 +94,24 @@ export class Schemas {
 
 function chooseType(schema: Schema | undefined, {headers}: Addressed): Codec | undefined {
   if (!schema?.typeHeader) return schema?.codec
+
   const value = findHeader(headers, schema.typeHeader) ?? ''
   // The header can be a type URL: type.googleapis.com/shop.Order.
   const codec = schema.codec.withType?.(value.slice(value.lastIndexOf('/') + 1))
-  if (!codec) throw new Error(`${schema.file} has no type ${quote(value)}, which the header ${schema.typeHeader} names`)
+  if (!codec) {
+    throw new Error(
+      `${schema.file} has no type ${quote(value)}, which the header ${schema.typeHeader} names`,
+    )
+  }
+
   return codec
 }
 
-/** A folder has Avro schemas if it has no .proto file. @param wanted decides if it has both */
+/**
+ * A folder has Avro schemas if it has no .proto file.
+ *
+ * @param wanted decides if it has both
+ */
 function findFormat(path: string, wanted: FormatName | undefined): 'avro' | 'protobuf' {
   if (/\.(avsc|json)$/i.test(path)) return 'avro'
   if (!statIfExists(path)?.isDirectory()) return 'protobuf'
@@ -113,7 +134,11 @@ async function openSchema(flag: Located, all: Located[], options: SchemaOptions)
   return {...flag, isFor, codec: await openCodec(flag, all, options)}
 }
 
-async function openCodec(flag: Located, all: Located[], {importPaths = [], printsDefaults}: SchemaOptions) {
+async function openCodec(
+  flag: Located,
+  all: Located[],
+  {importPaths = [], printsDefaults}: SchemaOptions,
+) {
   const {file, type, typeHeader, format} = flag
   const mayChooseLater = typeHeader !== undefined
   if (format === 'protobuf') {
@@ -122,7 +147,9 @@ async function openCodec(flag: Located, all: Located[], {importPaths = [], print
   }
 
   const {openAvro, openAvroTypes} = await import('./formats/avro.ts')
-  const others = all.filter((other) => other !== flag && other.format === 'avro').map((other) => other.file)
+  const others = all
+    .filter((other) => other !== flag && other.format === 'avro')
+    .map((other) => other.file)
   const otherFiles = [...others, ...importPaths]
   return mayChooseLater ? openAvroTypes(file, {otherFiles}) : openAvro(file, type, {otherFiles})
 }

@@ -19,7 +19,8 @@ export type Login = {
 /**
  * Chooses the credentials for a server, like the Go client:
  *
- * - user and password of a context > those in a URL > flags and variables (but a flag > the URL of a context);
+ * - user and password of a context > those in a URL > flags and variables (but a flag > the URL of
+ *   a context);
  * - a token is sent in addition to user and password;
  * - user and password > creds > nkey > JWT and seed.
  */
@@ -28,7 +29,9 @@ export function chooseLogin(settings: Settings, server: Server): Login {
   const system = findSystemLogin(server)
   if (system) {
     const isSystem = [server.password, settings.password?.value].includes(system.password)
-    return isSystem ? {...system, sent: ['user "sys" (nats server exec)'], unused: []} : {sent: [], unused: []}
+    return isSystem
+      ? {...system, sent: ['user "sys" (nats server exec)'], unused: []}
+      : {sent: [], unused: []}
   }
 
   const {user, password, token} = settings
@@ -45,39 +48,58 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       login.password = server.password
       login.sent.push(`user "${server.user}" in the URL (${from})`)
     }
+
     if (pair) login.unused.push(`${describeSource(pair.user, 'user')}: the URL takes precedence`)
     if (token) login.unused.push(`${describeSource(token, 'token')}: the URL takes precedence`)
   } else {
     if (pair) {
       login.user = pair.user.value
       login.password = pair.password.value
-      const sources = new Set([describeSource(pair.user, 'user'), describeSource(pair.password, 'password')])
+      const sources = new Set([
+        describeSource(pair.user, 'user'),
+        describeSource(pair.password, 'password'),
+      ])
       login.sent.push(`user "${login.user}" (${[...sources].join(', ')})`)
     }
+
     if (token) {
       login.token = token.value
-      const why = token.source.name.toLowerCase().endsWith('user') ? ', a user without a password' : ''
+      const why = token.source.name.toLowerCase().endsWith('user')
+        ? ', a user without a password'
+        : ''
       login.sent.push(`token (${describeSource(token, 'token')}${why})`)
     }
-    if (server.user !== undefined)
-      login.unused.push(`the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`)
-    if (password && !user) login.unused.push(`${describeSource(password, 'password')}: no user is given`)
-    if (user && !password) login.unused.push(`${describeSource(user, 'user')}: no password is given`)
+
+    if (server.user !== undefined) {
+      login.unused.push(
+        `the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`,
+      )
+    }
+
+    if (password && !user) {
+      login.unused.push(`${describeSource(password, 'password')}: no user is given`)
+    }
+
+    if (user && !password) {
+      login.unused.push(`${describeSource(user, 'user')}: no password is given`)
+    }
   }
 
   for (const kind of ['creds', 'nsc', 'nkey', 'jwt'] as const) {
     const setting = settings[kind]
     if (!setting) continue
-    if (pair) login.unused.push(`${describeSource(setting, kind)}: user and password take precedence`)
-    else if (login.key)
+    if (pair) {
+      login.unused.push(`${describeSource(setting, kind)}: user and password take precedence`)
+    } else if (login.key) {
       login.unused.push(
         `${describeSource(setting, kind)}: ${describeSource(login.key.setting, login.key.kind)} takes precedence`,
       )
-    else {
+    } else {
       login.key = {kind, setting}
       login.sent.push(`${LABELS[kind]} (${describeSource(setting, kind)})`)
     }
   }
+
   return login
 }
 
@@ -85,5 +107,7 @@ export function chooseLogin(settings: Settings, server: Server): Login {
 function overridesUrl({server, user, token}: Settings, pair: object | undefined): boolean {
   if (pair && user?.source.from === 'context') return true
   const explicit = pair ? user : token
-  return server.source.from === 'context' && explicit !== undefined && explicit.source.from !== 'context'
+  return (
+    server.source.from === 'context' && explicit !== undefined && explicit.source.from !== 'context'
+  )
 }

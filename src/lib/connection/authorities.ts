@@ -13,31 +13,41 @@ const SYSTEM_ROOTS = [
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 /**
- * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and NODE_EXTRA_CA_CERTS.
+ * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
+ * NODE_EXTRA_CA_CERTS.
  *
  * @returns undefined if there are none, to use those of the runtime
  */
 export function readSystemAuthorities(): string[] | undefined {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
   const system = SSL_CERT_FILE || SYSTEM_ROOTS.find((path) => existsSync(path))
-  const files = [system, NODE_EXTRA_CA_CERTS].filter((path): path is string => !!path && existsSync(path))
+  const files = [system, NODE_EXTRA_CA_CERTS].filter(
+    (path): path is string => !!path && existsSync(path),
+  )
   const authorities = files.map((path) => readFileSync(path, 'utf8'))
   if (SSL_CERT_DIR) authorities.push(...readFolders(SSL_CERT_DIR.split(delimiter), authorities))
 
   if (authorities.length === 0) return undefined
   if (system) return authorities
-  // A list replaces the authorities of the runtime, which are the only public ones on a system without such a file.
+  // A list replaces the authorities of the runtime, which are the only public ones on a system
+  // without such a file.
   return [...process.getBuiltinModule('node:tls').rootCertificates, ...authorities]
 }
 
-/** Returns the certificates that are not in `known`: /etc/ssl/certs has each three times, and parsing is slow. */
+/**
+ * Returns the certificates that are not in `known`: /etc/ssl/certs has each three times, and
+ * parsing is slow.
+ */
 function readFolders(folders: string[], known: string[]): string[] {
   const certificates = new Set(folders.flatMap(listFiles).flatMap(readCertificates))
-  for (const certificate of known.join('\n').match(CERTIFICATE) ?? []) certificates.delete(certificate)
+  for (const certificate of known.join('\n').match(CERTIFICATE) ?? []) {
+    certificates.delete(certificate)
+  }
   return [...certificates].filter(isCertificate)
 }
 
-// Like Go, the functions below skip what they cannot read: these folders also hold keys, subfolders and dead links.
+// Like Go, the functions below skip what they cannot read: these folders also hold keys, subfolders
+// and dead links.
 
 function listFiles(folder: string): string[] {
   try {

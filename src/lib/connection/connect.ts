@@ -30,9 +30,13 @@ export type Prepared = ClientOptions & {settings: Settings; logins: Map<Server, 
 export async function prepare(given: Settings): Promise<Prepared> {
   const settings = await withSecrets(given)
   const servers = settings.server.value
+
   const logins = new Map(servers.map((server) => [server, chooseLogin(settings, server)]))
   const authenticators = new Map<Server, Authenticator>()
-  for (const [server, login] of logins) authenticators.set(server, await authenticatorOf(login, settings))
+  for (const [server, login] of logins) {
+    authenticators.set(server, await authenticatorOf(login, settings))
+  }
+
   return {
     settings,
     servers,
@@ -47,17 +51,23 @@ export async function prepare(given: Settings): Promise<Prepared> {
 }
 
 async function authenticatorOf(login: Login, settings: Settings): Promise<Authenticator> {
-  const sign = login.key || settings.seed ? await (await import('./credentials.ts')).signer(login, settings) : undefined
+  const sign =
+    login.key || settings.seed
+      ? await (await import('./credentials.ts')).signer(login, settings)
+      : undefined
   const {user, password: pass, token: auth_token} = login
   // Several kinds may be sent together, as with multiAuthenticator of nats.js.
   return (nonce) => ({user, pass, auth_token, ...sign?.(nonce)}) as ReturnType<Authenticator>
 }
 
 /**
- * Connects to the first server that accepts, in random order. Afterwards it reconnects to any of them forever, unless a
- * server refuses the credentials.
+ * Connects to the first server that accepts, in random order. Afterwards it reconnects to any of
+ * them forever, unless a server refuses the credentials.
  */
-export async function openConnection(settings: Settings, events: ConnectionEvents): Promise<NatsConnection> {
+export async function openConnection(
+  settings: Settings,
+  events: ConnectionEvents,
+): Promise<NatsConnection> {
   const prepared = await prepare(settings)
   const failures: ConnectionFailure[] = []
   for (const server of shuffled(prepared.servers)) {
@@ -70,32 +80,44 @@ export async function openConnection(settings: Settings, events: ConnectionEvent
       failures.push(explain(client, prepared, error as Error))
     }
   }
+
   throw connectionError(failures)
 }
 
 /** Explains why the server of the current or last attempt cannot be used. */
-export function explain({server, transport}: Client, {settings, logins}: Prepared, error: Error): ConnectionFailure {
+export function explain(
+  {server, transport}: Client,
+  {settings, logins}: Prepared,
+  error: Error,
+): ConnectionFailure {
   const {stage = 'resolve', encrypted = false} = transport ?? {}
   return explainFailure({error, stage, encrypted, server, settings, login: logins.get(server)!})
 }
 
 async function follow(client: Client, prepared: Prepared, events: ConnectionEvents): Promise<void> {
   const {handler, connection} = client
-  const shown = (address: string) => formatUrl({...client.serverAt(address), ...hostAndPort(address)})
+  const shown = (address: string) =>
+    formatUrl({...client.serverAt(address), ...hostAndPort(address)})
   const {report, refusal} = reporter(client, shown, events)
+
   handler.watcher = {
     status: report,
     // Reported before the subscriptions end, which a command could mistake for the end of its work.
     closed(error) {
       if (!error) return
+
       // If nats.js stops because the credentials were refused, it may report another error.
       const cause = client.fault ?? (error instanceof CliError ? error : (refusal() ?? error))
       if (cause === client.fault && !isFromServer(cause)) return events.lost?.(cause)
+
       const {server, problem, hint, exitCode} = explain(client, prepared, cause)
-      events.lost?.(new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode, cause}))
+      events.lost?.(
+        new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode, cause}),
+      )
     },
   }
   if (!events.trace) return
+
   const {traceTraffic} = await import('./trace.ts')
   events.trace(`>>> Connected to ${shown(connection.getServer())}`)
   handler.traffic = traceTraffic(prepared.settings, events.trace)
@@ -104,7 +126,10 @@ async function follow(client: Client, prepared: Prepared, events: ConnectionEven
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
 
-/** Returns a function that reports a status to the user, and one for the last refusal of the credentials. */
+/**
+ * Returns a function that reports a status to the user, and one for the last refusal of the
+ * credentials.
+ */
 function reporter(
   {handler, connection}: Client,
   shown: (address: string) => string,
@@ -120,32 +145,46 @@ function reporter(
       else if (handler.isUnreported(error)) warn(`>>> Not permitted: ${error.message}`)
       return
     }
+
     last = {reason: error.message, at: Date.now()}
     if (refusesLogin(error)) refusal = error
     else warn(`>>> The server reports: ${error.message}`)
   }
+
   const disconnected = () => {
     if (lostAt !== undefined || connection.isClosed()) return
     lostAt = Date.now()
     const reason = lostAt - last.at < REASON_MS ? last.reason : closeReason(connection)
     warn(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
   }
+
   const reconnected = (server: string) => {
     if (lostAt === undefined) return
     warn(`>>> Reconnected to ${shown(server)} after ${duration(Date.now() - lostAt)}`)
     lostAt = undefined
   }
+
   const report = (status: Status) => {
-    if (status.type === 'error') failed(status.error)
-    else if (status.type === 'disconnect') disconnected()
-    else if (status.type === 'reconnect') reconnected(status.server)
-    else if (status.type === 'ldm') warn(`>>> ${shown(status.server)} is shutting down (lame duck mode)`)
-    else if (status.type === 'slowConsumer')
-      warn(`>>> Slow consumer: ${counted(status.pending, 'unprocessed message')} of "${status.sub.getSubject()}"`)
-    // nats.js also sends this status when it disconnects because of an error, which was already reported.
-    else if (status.type === 'staleConnection' && Date.now() - last.at >= REASON_MS)
+    if (status.type === 'error') {
+      failed(status.error)
+    } else if (status.type === 'disconnect') {
+      disconnected()
+    } else if (status.type === 'reconnect') {
+      reconnected(status.server)
+    } else if (status.type === 'ldm') {
+      warn(`>>> ${shown(status.server)} is shutting down (lame duck mode)`)
+    } else if (status.type === 'slowConsumer') {
+      warn(
+        `>>> Slow consumer: ${counted(status.pending, 'unprocessed message')} of "${status.sub.getSubject()}"`,
+      )
+    }
+    // nats.js also sends this status when it disconnects because of an error, which was already
+    // reported.
+    else if (status.type === 'staleConnection' && Date.now() - last.at >= REASON_MS) {
       last = {reason: 'the server does not answer pings', at: Date.now()}
+    }
   }
+
   return {report, refusal: () => refusal}
 }
 
@@ -157,7 +196,8 @@ function shuffled<T>(items: T[]): T[] {
 }
 
 /**
- * Closes a connection after the server has processed everything that was published, or after `timeout` milliseconds.
+ * Closes a connection after the server has processed everything that was published, or after
+ * `timeout` milliseconds.
  */
 export async function closeConnection(connection: NatsConnection, timeout = 1000): Promise<void> {
   if (connection.isClosed()) return

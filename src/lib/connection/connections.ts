@@ -22,11 +22,17 @@ type Options = {
   version: string
   events: ConnectionEvents
   pool?: ConnectionPool
-  /** What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that only reads. */
+  /**
+   * What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that
+   * only reads.
+   */
   change?: string
 }
 
-/** The context, or the reason why it cannot be read. The error is thrown only if a command needs the context. */
+/**
+ * The context, or the reason why it cannot be read. The error is thrown only if a command needs the
+ * context.
+ */
 type ContextRead = {context?: SavedContext; error?: unknown}
 
 function readContext(flags: ConnectionFlags): ContextRead {
@@ -87,8 +93,8 @@ export class Connections {
   }
 
   /**
-   * The settings of another context. The flags and variables of the command do not apply to it, except for the timeout,
-   * --trace and read-only mode.
+   * The settings of another context. The flags and variables of the command do not apply to it,
+   * except for the timeout, --trace and read-only mode.
    *
    * @throws NotFoundError (3) if the context does not exist
    */
@@ -114,8 +120,8 @@ export class Connections {
   }
 
   /**
-   * The connection for requests to all servers. Inside of `server exec`, it is one to the system account, which
-   * `connect` then returns too, unless it was called before.
+   * The connection for requests to all servers. Inside of `server exec`, it is one to the system
+   * account, which `connect` then returns too, unless it was called before.
    */
   async connectSystem(): Promise<NatsConnection> {
     const {withSystemLogin} = await import('./exec-login.ts')
@@ -153,12 +159,16 @@ export class Connections {
    */
   async close(timeout: number, isInterrupted: boolean): Promise<void> {
     if (!this.isUsed) return
+
     const {closeConnection} = await import('./connect.ts')
     const {pool} = this.options
     const close = async (opened: Promise<NatsConnection>) => {
       const connection = await opened.catch(() => undefined)
-      if (connection) await (pool?.release(connection, !isInterrupted) ?? closeConnection(connection, timeout))
+      if (connection) {
+        await (pool?.release(connection, !isInterrupted) ?? closeConnection(connection, timeout))
+      }
     }
+
     await Promise.all(this.opened.map(close))
   }
 }

@@ -12,11 +12,14 @@ const JWT = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/
 const SIGNATURE_LENGTH = 86
 
 /**
- * Creates the function that signs the nonce of a server, if there is a key. Files are checked now, and
- * read again on each reconnect, to use renewed credentials. JWTs and seeds are found anywhere in a text, as by the Go
- * client.
+ * Creates the function that signs the nonce of a server, if there is a key. Files are checked now,
+ * and read again on each reconnect, to use renewed credentials. JWTs and seeds are found anywhere
+ * in a text, as by the Go client.
  */
-export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Promise<Authenticator | undefined> {
+export async function signer(
+  {key}: Login,
+  {seed, jwt: givenJwt}: Settings,
+): Promise<Authenticator | undefined> {
   if (!key) {
     if (!seed || givenJwt) return undefined
     throw new UsageError(
@@ -24,6 +27,7 @@ export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Pro
       'give --jwt as well, or --nkey FILE for a seed alone',
     )
   }
+
   const {kind, setting} = key
   if (kind === 'jwt') {
     const readJwt = await valueOrFile(setting, 'jwt', JWT)
@@ -34,6 +38,7 @@ export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Pro
       return jwtAuthenticator(jwt, signingSeed)(nonce)
     })
   }
+
   const read = await opener(setting, kind)
   if (kind === 'nkey') {
     findSeed(read(), setting, kind)
@@ -45,9 +50,13 @@ export async function signer({key}: Login, {seed, jwt: givenJwt}: Settings): Pro
       })
     }
   }
+
   return checked((nonce) => {
     const text = read()
-    return jwtAuthenticator(findJwt(text, setting, kind), encode(findSeed(text, setting, kind)))(nonce)
+    return jwtAuthenticator(
+      findJwt(text, setting, kind),
+      encode(findSeed(text, setting, kind)),
+    )(nonce)
   })
 }
 
@@ -64,7 +73,11 @@ export async function credentialClaims(setting: Setting): Promise<{exp?: number}
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */
-const valueOrFile = async (setting: Setting, name: 'jwt' | 'seed', secret: RegExp): Promise<() => string> =>
+const valueOrFile = async (
+  setting: Setting,
+  name: 'jwt' | 'seed',
+  secret: RegExp,
+): Promise<() => string> =>
   secret.test(setting.value) ? () => setting.value : opener(setting, name)
 
 function findJwt(text: string, setting: Setting, name: SettingName): string {
@@ -98,4 +111,9 @@ function broken(setting: Setting, name: SettingName, problem: string): never {
 
 const CREDENTIALS = 'a credentials file contains the JWT and the nkey seed of a user'
 const NKEY = 'an nkey seed has 58 letters and digits, and begins with SU'
-const HINTS: {[name in SettingName]?: string} = {creds: CREDENTIALS, nsc: CREDENTIALS, nkey: NKEY, seed: NKEY}
+const HINTS: {[name in SettingName]?: string} = {
+  creds: CREDENTIALS,
+  nsc: CREDENTIALS,
+  nkey: NKEY,
+  seed: NKEY,
+}

@@ -6,10 +6,20 @@ import {chooseLogin} from './auth.ts'
 import {shownLocation} from './location.ts'
 import type {Probe, ProbeStep} from './probe.ts'
 import {formatMaskedUrl} from './servers.ts'
-import {describeSource, type Setting, type SettingName, type SettingSource, type Settings} from './settings.ts'
+import {
+  describeSource,
+  type Setting,
+  type SettingName,
+  type SettingSource,
+  type Settings,
+} from './settings.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
-export type ShownSetting = {setting: SettingName; value: string | boolean | null; source: SettingSource | null}
+export type ShownSetting = {
+  setting: SettingName
+  value: string | boolean | null
+  source: SettingSource | null
+}
 
 const LABELS: Record<SettingName, string> = {
   server: 'Server',
@@ -35,7 +45,16 @@ const LABELS: Record<SettingName, string> = {
   colors: 'Color Scheme',
 }
 /** Settings with the location of a secret, or by mistake the secret itself. */
-const LOCATIONS = new Set<SettingName>(['creds', 'nsc', 'nkey', 'jwt', 'seed', 'tlscert', 'tlskey', 'tlsca'])
+const LOCATIONS = new Set<SettingName>([
+  'creds',
+  'nsc',
+  'nkey',
+  'jwt',
+  'seed',
+  'tlscert',
+  'tlskey',
+  'tlsca',
+])
 
 export const showSettings = (settings: Settings): ShownSetting[] =>
   (Object.keys(LABELS) as SettingName[]).map((setting) => ({
@@ -48,8 +67,10 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
   if (name === 'server') return settings.server.value.map(formatMaskedUrl).join(', ')
   if (name === 'timeout') return goDuration(settings.timeout.value)
   if (name === 'tlsfirst') return settings.tlsfirst.value
+
   const setting: Setting | undefined = settings[name]
   if (!setting) return undefined
+
   const {value} = setting
   if (name === 'password' || name === 'token') return MASK
   if (LOCATIONS.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
@@ -71,11 +92,14 @@ export function settingsSections(settings: Settings, logins: ShownLogin[]): Sect
     const from = source!.from === 'default' ? 'default' : describeSource({source: source!}, setting)
     return [[LABELS[setting], `${value} (${from})`]]
   })
+
   const {readOnly} = settings
   if (readOnly) {
-    const from = readOnly.from === 'context' ? `context "${readOnly.name}" (read_only)` : readOnly.name
+    const from =
+      readOnly.from === 'context' ? `context "${readOnly.name}" (read_only)` : readOnly.name
     rows.push(['Read-only', `true (${from})`])
   }
+
   const isSame = new Set(logins.map(({sent, unused}) => JSON.stringify([sent, unused]))).size === 1
   const credentials = (isSame ? logins.slice(0, 1) : logins).map(
     ({server, sent, unused}): Section => ({
@@ -114,5 +138,8 @@ function shownStep({status, duration: nanoseconds, detail}: ProbeStep, problem?:
     name === 'max_payload' ? `maximum payload ${bytes(Number(value))}` : `${name} ${String(value)}`,
   )
   const result = {ok: 'ok', none: 'none', failed: 'FAILED'}[status]
-  return [`${result} in ${duration(nanoseconds / 1e6)}`, ...(status === 'failed' ? [problem!] : details)].join(', ')
+  return [
+    `${result} in ${duration(nanoseconds / 1e6)}`,
+    ...(status === 'failed' ? [problem!] : details),
+  ].join(', ')
 }

@@ -37,9 +37,16 @@ function explain(attempt: Attempt): Explanation {
   if (error.name === 'TimeoutError') return explainTimeout(attempt)
   if (refusesLogin(error)) return explainRefusal(attempt)
   if (stage === 'proxy') return explainProxy(attempt)
-  if (error instanceof ServerFault)
-    return [error.message, 'check that it is a NATS server, and that nothing in between changes its data']
-  if (error.name === 'ProtocolError') return [`the server reports: ${quote(error.message)}`, CHECK_LOG]
+  if (error instanceof ServerFault) {
+    return [
+      error.message,
+      'check that it is a NATS server, and that nothing in between changes its data',
+    ]
+  }
+  if (error.name === 'ProtocolError') {
+    return [`the server reports: ${quote(error.message)}`, CHECK_LOG]
+  }
+
   const tls = explainTls(attempt)
   if (tls) return tls
 
@@ -51,17 +58,33 @@ function explain(attempt: Attempt): Explanation {
       `no servers available for connection; to start one for testing: nats server run${port}`,
     ]
   }
+
   if (code === 'ENOTFOUND') return [`no such host: ${server.host}`, 'check the name of the server']
-  if (code === 'EAI_AGAIN') return [`cannot resolve ${server.host} at the moment`, 'check the DNS and the network']
-  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return ['no route to the host', CHECK_NETWORK]
-  if (stage === 'websocket')
-    return ['it is not a websocket server', `use nats:// unless this is a websocket port (${error.message})`]
+  if (code === 'EAI_AGAIN') {
+    return [`cannot resolve ${server.host} at the moment`, 'check the DNS and the network']
+  }
+  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') {
+    return ['no route to the host', CHECK_NETWORK]
+  }
+  if (stage === 'websocket') {
+    return [
+      'it is not a websocket server',
+      `use nats:// unless this is a websocket port (${error.message})`,
+    ]
+  }
+
   if (stage === 'info') {
     const websocket = isWebSocket(server) ? '' : '; a websocket port needs ws://'
-    const tlsFirst = settings.tlsfirst.value ? '' : '; a server that starts with TLS needs --tlsfirst'
+    const tlsFirst = settings.tlsfirst.value
+      ? ''
+      : '; a server that starts with TLS needs --tlsfirst'
     return ['it is not a NATS server', `check the port${websocket}${tlsFirst}`]
   }
-  return [code === 'ECONNRESET' || code === 'EPIPE' ? 'the server closed the connection' : message, CHECK_LOG]
+
+  return [
+    code === 'ECONNRESET' || code === 'EPIPE' ? 'the server closed the connection' : message,
+    CHECK_LOG,
+  ]
 }
 
 function explainTimeout({stage, server, settings}: Attempt): Explanation {
@@ -72,18 +95,27 @@ function explainTimeout({stage, server, settings}: Attempt): Explanation {
     proxy: ['the SOCKS5 proxy did not answer', 'check --socks-proxy'],
     resolve: [`the name ${server.host} was not resolved`, 'check the DNS of this machine'],
     connect: ['no answer', 'check the address, and whether a firewall blocks it'],
-    websocket: ['it accepted the connection but sent nothing', 'check that this is a websocket port'],
-    info: ['it accepted the connection but sent nothing', `check that it is a NATS server${tlsFirst}`],
+    websocket: [
+      'it accepted the connection but sent nothing',
+      'check that this is a websocket port',
+    ],
+    info: [
+      'it accepted the connection but sent nothing',
+      `check that it is a NATS server${tlsFirst}`,
+    ],
     tls: ['the TLS handshake did not finish', 'check that it is a NATS server with TLS'],
     login: ['it did not answer the login', `the server may be overloaded or stuck; ${CHECK_LOG}`],
   }
+
   const [problem, hint] = problems[stage]
   return [`${problem} ${limit}`, hint, Timeout]
 }
 
 export function refusesLogin({name, message}: Error): boolean {
   const named = name === 'AuthorizationError' || name === 'UserAuthenticationExpiredError'
-  return named || (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
+  return (
+    named || (name === 'ProtocolError' && /authenticat|authoriz|account|credential/i.test(message))
+  )
 }
 
 function explainRefusal({error, login: {sent, unused}}: Attempt): Explanation {
@@ -105,22 +137,32 @@ function explainRefusal({error, login: {sent, unused}}: Attempt): Explanation {
 function explainProxy({error, settings, server}: Attempt): Explanation {
   const {code, message} = rootCause(error)
   const from = describeSource(settings['socks-proxy']!, 'socks-proxy')
-  if (/authentication/i.test(message))
-    return ['the SOCKS5 proxy rejected the user', `use socks5://USER:PASSWORD@HOST:PORT (${from})`, Auth]
+  if (/authentication/i.test(message)) {
+    return [
+      'the SOCKS5 proxy rejected the user',
+      `use socks5://USER:PASSWORD@HOST:PORT (${from})`,
+      Auth,
+    ]
+  }
+
   const [, reason] = message.match(/rejected connection - (\w+)/) ?? []
-  if (reason)
+  if (reason) {
     return [
       `the SOCKS5 proxy cannot connect to ${server.host}: ${reason}`,
       'check the name and port of the server as seen from the proxy',
     ]
+  }
+
   return [
     `cannot connect to the SOCKS5 proxy: ${code === 'ECONNREFUSED' ? 'connection refused' : message}`,
     `check the proxy (${from})`,
   ]
 }
 
-const UNKNOWN_CA = /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF|CERT_UNTRUSTED|CERT_SIGNATURE_FAILURE/
-const NOT_TLS = /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
+const UNKNOWN_CA =
+  /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF|CERT_UNTRUSTED|CERT_SIGNATURE_FAILURE/
+const NOT_TLS =
+  /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
 const CERTIFICATE_REFUSED =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|HANDSHAKE_FAILURE|ALERT_CERTIFICATE/
 
@@ -128,14 +170,17 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
   const {code = '', message} = error
   const {tlscert, tlsca} = settings
   const ca = tlsca && describeSource(tlsca, 'tlsca')
+
   if (error instanceof NoTlsOffered) {
     const requiredBy =
-      ca ?? (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
+      ca ??
+      (server.scheme !== 'tls' && tlscert ? describeSource(tlscert, 'tlscert') : 'the tls:// URL')
     return [
       'the server does not support TLS',
       `${requiredBy} requires TLS; omit it only if an unencrypted connection is safe`,
     ]
   }
+
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     const {cert} = error as {cert?: {subjectaltname?: string; subject?: {CN?: string}}}
     const names = cert?.subjectaltname?.replace(/(DNS|IP Address):/g, '') ?? cert?.subject?.CN
@@ -144,19 +189,29 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
       'use one of its names',
     ]
   }
-  if (code === 'CERT_HAS_EXPIRED') return ['the server certificate has expired', 'renew it on the server']
-  if (code === 'CERT_NOT_YET_VALID')
+
+  if (code === 'CERT_HAS_EXPIRED') {
+    return ['the server certificate has expired', 'renew it on the server']
+  }
+  if (code === 'CERT_NOT_YET_VALID') {
     return ['the server certificate is not valid yet', 'check the clocks of both machines']
-  if (UNKNOWN_CA.test(code))
+  }
+  if (UNKNOWN_CA.test(code)) {
     return [
       'the server certificate is signed by an unknown authority',
       ca ? `${ca} is another authority` : 'give the authority: --tlsca FILE',
     ]
-  if (NOT_TLS.test(code))
-    return ['the server does not start with TLS', server.scheme === 'wss' ? 'use ws://' : 'omit --tlsfirst']
+  }
+  if (NOT_TLS.test(code)) {
+    return [
+      'the server does not start with TLS',
+      server.scheme === 'wss' ? 'use ws://' : 'omit --tlsfirst',
+    ]
+  }
+
   // A refused certificate is reported after the handshake, and the connection may end before that.
   const isCut = stage === 'login' && encrypted && (code === 'ECONNRESET' || code === 'EPIPE')
-  if (CERTIFICATE_REFUSED.test(code) || isCut)
+  if (CERTIFICATE_REFUSED.test(code) || isCut) {
     return tlscert
       ? [
           'the server rejected the client certificate',
@@ -164,6 +219,7 @@ function explainTls({error, stage, encrypted, server, settings}: Attempt): Expla
           Auth,
         ]
       : ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
+  }
   if (/^ERR_(SSL|TLS)/.test(code)) return [`TLS failed: ${message}`, CHECK_LOG]
 }
 
@@ -173,9 +229,13 @@ function rootCause(error: Error & {code?: string}): Error & {code?: string} {
   return inner instanceof Error ? rootCause(inner) : error
 }
 
-/** Combines the failures of all servers. A refused login is the most specific cause, a timeout the least. */
+/**
+ * Combines the failures of all servers. A refused login is the most specific cause, a timeout the
+ * least.
+ */
 export function connectionError(failures: ConnectionFailure[]): CliError {
-  const rank = ({exitCode}: ConnectionFailure) => [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
+  const rank = ({exitCode}: ConnectionFailure) =>
+    [Auth, Unreachable, Timeout].indexOf(exitCode as 4)
   const [first] = failures.toSorted((a, b) => rank(a) - rank(b))
   const {exitCode, hint, server, problem} = first!
   const message =

@@ -11,7 +11,10 @@ export function filePath(location: string): string {
   if (location.startsWith('file://')) return fileURLToPath(location)
   return location
     .replace(/^~(?=[/\\]|$)/, () => homeFolder())
-    .replace(/\$(?:\{(\w+)\}|(\w+))/g, (written, braced, plain) => process.env[braced ?? plain] || written)
+    .replace(
+      /\$(?:\{(\w+)\}|(\w+))/g,
+      (written, braced, plain) => process.env[braced ?? plain] || written,
+    )
 }
 
 /** The problem of a value that may be the secret itself. */
@@ -20,18 +23,25 @@ export const NOT_A_FILE = 'the value is not a file path'
 /**
  * A location for output, masked if it could be a secret.
  *
- * @param orSecret whether the setting also accepts the secret itself, like --seed: then only paths are shown
+ * @param orSecret whether the setting also accepts the secret itself, like --seed: then only paths
+ *   are shown
  */
 export function shownLocation(location: string, orSecret = false): string {
   if (location.startsWith('data:')) return 'embedded data'
-  return mayBeSecret(location) || (orSecret && !/[/\\~.]/.test(location)) ? MASK : cut(location, 200)
+  return mayBeSecret(location) || (orSecret && !/[/\\~.]/.test(location))
+    ? MASK
+    : cut(location, 200)
 }
 
-/** Returns a function that reads the location of a setting: a path, file://…, data:…, env://NAME, op://… or nsc://…. */
+/**
+ * Returns a function that reads the location of a setting: a path, file://…, data:…, env://NAME,
+ * op://… or nsc://….
+ */
 export async function opener(setting: Setting, name: SettingName): Promise<() => string> {
   const {value} = setting
   const where = describeSource(setting, name)
   const [, scheme] = value.match(/^(data|env|op|nsc):/) ?? []
+
   switch (name === 'nsc' ? name : scheme) {
     case 'data':
       return () => embedded(value)
@@ -84,7 +94,9 @@ export async function withSecrets(settings: Settings): Promise<Settings> {
 /** The content of a data: URL, which is how contexts embed files. */
 export function embedded(url: string): string {
   const [, head = '', body = ''] = url.match(/^data:([^,]*),(.*)$/s) ?? []
-  return secretText(head.endsWith(';base64') ? Buffer.from(body, 'base64') : Buffer.from(decodeURIComponent(body)))
+  return secretText(
+    head.endsWith(';base64') ? Buffer.from(body, 'base64') : Buffer.from(decodeURIComponent(body)),
+  )
 }
 
 /** @param where the source of the location in errors, which mask possible secrets */
@@ -94,7 +106,9 @@ export function readLocation(location: string, where: string, orSecret = false):
     return secretText(readWhole(filePath(location), undefined, shown))
   } catch (error) {
     if (error instanceof CliError) throw new UsageError(`${where}: ${error.message}`)
-    if (shown !== MASK) throw new UsageError(`${where}: cannot read ${shown}: ${describeReadError(error)}`)
+    if (shown !== MASK) {
+      throw new UsageError(`${where}: cannot read ${shown}: ${describeReadError(error)}`)
+    }
     throw new UsageError(`${where}: ${NOT_A_FILE}`, 'give the secret in a file, or as env://NAME')
   }
 }

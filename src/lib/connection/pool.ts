@@ -20,8 +20,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Returns the open connection with these settings, or a new one. It does not wait for a lost connection to be
-   * restored, because a new one fails at once and with the reason.
+   * Returns the open connection with these settings, or a new one. It does not wait for a lost
+   * connection to be restored, because a new one fails at once and with the reason.
    */
   async connect(settings: Settings, events: ConnectionEvents): Promise<NatsConnection> {
     const key = JSON.stringify(settings)
@@ -35,6 +35,7 @@ export class ConnectionPool {
       this.pooled.delete(key)
       await closeConnection(connection)
     }
+
     const pooled: Pooled = {
       events,
       connection: openConnection(settings, {
@@ -65,7 +66,9 @@ export class ConnectionPool {
 
   /** The sockets of all connections. */
   async sockets(): Promise<unknown[]> {
-    const connections = await Promise.all([...this.pooled.values()].map(({connection}) => connection))
+    const connections = await Promise.all(
+      [...this.pooled.values()].map(({connection}) => connection),
+    )
     return connections.flatMap(listSockets)
   }
 

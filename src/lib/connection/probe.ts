@@ -39,22 +39,34 @@ export function probeError(probes: Probe[]): CliError {
 async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   const steps: ProbeStep[] = []
   let last = performance.now()
-  const note = (step: ProbeStep['step'], status: ProbeStep['status'], detail: ProbeStep['detail'] = {}) => {
+  const note = (
+    step: ProbeStep['step'],
+    status: ProbeStep['status'],
+    detail: ProbeStep['detail'] = {},
+  ) => {
     const now = performance.now()
     steps.push({step, status, duration: Math.round((now - last) * 1e6), detail})
     last = now
   }
-  const failed = (failure: ConnectionFailure): Probe => ({server: failure.server, ok: false, steps, failure})
+
+  const failed = (failure: ConnectionFailure): Probe => ({
+    server: failure.server,
+    ok: false,
+    steps,
+    failure,
+  })
 
   const passed = (stage: ConnectStage, result: StageResult) => note(stage, 'ok', detailOf(result))
   const client = new Client({...prepared, passed}, server)
   let connection: NatsConnection
+
   try {
     connection = await client.connect()
   } catch (error) {
     note(client.transport?.stage ?? 'resolve', 'failed')
     return failed(explain(client, prepared, error as Error))
   }
+
   try {
     note('login', 'ok', await userOf(connection, prepared, server))
     const jetstream = await askJetStream(connection, prepared.settings)
@@ -72,6 +84,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
 function detailOf({addresses, address, certificate, tls, info}: StageResult): ProbeStep['detail'] {
   if (addresses) return {addresses}
   if (address) return {address}
+
   if (tls) {
     const {subject, issuer, subjectaltname, valid_to} = certificate ?? {}
     return compact({
@@ -82,16 +95,22 @@ function detailOf({addresses, address, certificate, tls, info}: StageResult): Pr
       expires: valid_to && new Date(valid_to).toISOString(),
     })
   }
+
   if (!info) return {}
   const {server_name, version, cluster, max_payload} = info as typeof info & {cluster?: string}
   return compact({name: server_name, version, cluster, max_payload})
 }
 
-/** The user and account on the server. Servers before 2.10 do not report them, and they need permissions. */
+/**
+ * The user and account on the server. Servers before 2.10 do not report them, and they need
+ * permissions.
+ */
 async function userOf(connection: NatsConnection, {settings, logins}: Prepared, server: Server) {
   const sent = logins.get(server)?.sent.join(' and ') || 'nothing'
   try {
-    const answer = await connection.request('$SYS.REQ.USER.INFO', '', {timeout: Math.min(settings.timeout.value, 1000)})
+    const answer = await connection.request('$SYS.REQ.USER.INFO', '', {
+      timeout: Math.min(settings.timeout.value, 1000),
+    })
     const {data} = answer.json<{data?: {user?: string; account?: string}}>()
     return compact({user: data?.user, account: data?.account, sent})
   } catch {
@@ -119,6 +138,7 @@ async function askJetStream(
     const options = {exitCode: ExitCode.NoResponders, hint: 'check --js-domain and --js-api-prefix'}
     throw new CliError(`no JetStream at ${prefix}: ${reason}`, options)
   }
+
   let answer: Msg
   try {
     answer = await connection.request(`${prefix}.INFO`, '', {timeout: timeout.value})
@@ -126,8 +146,10 @@ async function askJetStream(
     if (describeError(error).exitCode === ExitCode.NoResponders) return absent('no response')
     throw error
   }
+
   const {domain: named, streams, storage, memory, limits, error} = readAccount(answer)
   if (error) return absent(error.description ?? 'refused')
+
   const of = (used = 0, limit = -1) => `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
   const detail = compact({
     domain: named,

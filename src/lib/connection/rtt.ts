@@ -11,11 +11,14 @@ import type {Settings} from './settings.ts'
 export type RoundTrips = {rtt: number; min: number; max: number; stddev: number; iterations: number}
 
 /** The result for one address, with the names of the Go client. */
-export type AddressResult = {time: string; address: string} & (({url: string} & RoundTrips) | {error: string})
+export type AddressResult = {time: string; address: string} & (
+  | ({url: string} & RoundTrips)
+  | {error: string}
+)
 
 /**
- * Returns the server for each address of its host. With a proxy, or if the name cannot be resolved, only the server
- * itself.
+ * Returns the server for each address of its host. With a proxy, or if the name cannot be resolved,
+ * only the server itself.
  */
 export async function resolveAddresses(server: Server, settings: Settings): Promise<Server[]> {
   if (isIP(server.host) || settings['socks-proxy']) return [server]
@@ -31,6 +34,7 @@ export async function measureRoundTrips(
 ): Promise<RoundTrips> {
   const only = {...settings, server: {...settings.server, value: [server]}}
   const {failed: lost, fail: lose} = failure()
+
   const connection = await openConnection(only, {warn, lost: lose})
   const measure = async () => {
     // The first round trip is slower: code runs for the first time, and TCP windows are small.
@@ -41,8 +45,10 @@ export async function measureRoundTrips(
       await flushWithin(connection, settings.timeout.value)
       samples.push((performance.now() - started) * 1e6)
     }
+
     return statistics(samples)
   }
+
   try {
     return await Promise.race([lost, measure()])
   } finally {
@@ -64,4 +70,5 @@ export function statistics(samples: number[]): RoundTrips {
 }
 
 /** The URL of a server from `resolveAddresses`. */
-export const addressUrl = (server: Server): string => formatUrl({...server, host: server.address ?? server.host})
+export const addressUrl = (server: Server): string =>
+  formatUrl({...server, host: server.address ?? server.host})

@@ -6,7 +6,8 @@ import {formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 
 /**
- * Parses a comma-separated list of servers. Like in other NATS clients, unknown schemes count as nats.
+ * Parses a comma-separated list of servers. Like in other NATS clients, unknown schemes count as
+ * nats.
  *
  * @param where the source in errors, which never show the part before an `@`
  */
@@ -16,8 +17,12 @@ export function parseServers(text: string, where: string): Server[] {
     .map((part) => part.trim())
     .filter((part) => part !== '')
     .map((part) => parseServer(part, where))
-  if (new Set(servers.map(isWebSocket)).size > 1)
-    throw new UsageError(`${where} mixes websocket and other URLs`, 'use only ws:// and wss:// URLs, or none of them')
+  if (new Set(servers.map(isWebSocket)).size > 1) {
+    throw new UsageError(
+      `${where} mixes websocket and other URLs`,
+      'use only ws:// and wss:// URLs, or none of them',
+    )
+  }
   return servers
 }
 
@@ -25,24 +30,33 @@ function parseServer(text: string, where: string): Server {
   const fail = (problem: string, hint: string) => {
     throw new UsageError(`${where}: ${quote(maskUrls(text))} ${problem}`, hint)
   }
+
   const [, given = 'nats', rest = ''] = text.match(/^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is) ?? []
   const lower = given.toLowerCase()
   const scheme = lower === 'tls' || lower === 'ws' || lower === 'wss' ? lower : 'nats'
 
   const [authority = '', tail = ''] = splitAt(rest, rest.search(/[/?#]/))
-  if (tail.includes('@')) fail('has a /, ? or # before its @', 'write / as %2F, ? as %3F and # as %23 in a password')
+  if (tail.includes('@')) {
+    fail('has a /, ? or # before its @', 'write / as %2F, ? as %3F and # as %23 in a password')
+  }
+
   const at = authority.lastIndexOf('@')
   const address = authority.slice(at + 1)
   const {host, port} =
-    parseAddress(address) ?? fail('is not a server', 'use nats://HOST:PORT, with [ ] around an IPv6 address')
-  if (port !== '' && !(/^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535))
+    parseAddress(address) ??
+    fail('is not a server', 'use nats://HOST:PORT, with [ ] around an IPv6 address')
+
+  if (port !== '' && !(/^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535)) {
     fail('has no valid port', 'a port is a number from 1 to 65535')
+  }
+
   const server: Server = {
     scheme,
     host,
     port: port === '' ? DEFAULT_PORTS[scheme] : Number(port),
     path: scheme.startsWith('ws') ? tail : '',
   }
+
   if (at > 0) {
     try {
       const [user, password] = splitAt(authority.slice(0, at), authority.slice(0, at).indexOf(':'))
@@ -52,6 +66,7 @@ function parseServer(text: string, where: string): Server {
       fail('has an invalid % before its @', 'write % as %25 in a user name or password')
     }
   }
+
   return server
 }
 
@@ -66,6 +81,7 @@ function parseAddress(address: string): {host: string; port: string} | undefined
           address.match(/^(?<host>[^\s:[\]]+)(?::(?<port>[^:]*))?$/)
         )?.groups
   if (!parts?.host || (address.startsWith('[') && !isIPv6(parts.host))) return undefined
+
   const {host, port = ''} = parts
   try {
     const {hostname} = new URL(`http://${host.includes(':') ? `[${host}]` : host}`)

@@ -5,7 +5,10 @@ import {parseDuration} from '../base/units.ts'
 import type {Server, SocksProxy} from '../wire/server.ts'
 import {parseServers} from './servers.ts'
 
-/** The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the context. */
+/**
+ * The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the
+ * context.
+ */
 export type SettingSource = {
   from: 'flag' | 'environment' | 'context' | 'default'
   name: string
@@ -45,7 +48,9 @@ type TextSetting = keyof typeof textSettings
 export type SettingName = TextSetting | 'nsc' | 'tlsfirst'
 
 /** All connection settings, named like the flags. */
-export type Settings = {[K in Exclude<TextSetting, 'server' | 'timeout' | 'connection-name'>]?: Setting} & {
+export type Settings = {
+  [K in Exclude<TextSetting, 'server' | 'timeout' | 'connection-name'>]?: Setting
+} & {
   server: Setting<Server[]>
   /** In milliseconds. */
   timeout: Setting<number>
@@ -68,8 +73,8 @@ const SUBJECT_PREFIX = /^[^\s.*>]+(\.[^\s.*>]+)*$/
 const byDefault: SettingSource = {from: 'default', name: 'default'}
 
 /**
- * Determines each setting: flag > environment > context > default. Empty values count as not set. auth.ts chooses
- * between several credentials.
+ * Determines each setting: flag > environment > context > default. Empty values count as not set.
+ * auth.ts chooses between several credentials.
  */
 export function resolveSettings(
   flags: GivenFlags,
@@ -87,24 +92,33 @@ export function resolveSettings(
       fromContext(key)
     )
   }
+
   const check = (flag: TextSetting, valid: RegExp, wanted: string) => {
     const setting = find(flag)
     if (!setting) return undefined
+
     const fail = (problem: string) =>
       new UsageError(`${describeSource(setting, flag)}: ${quote(setting.value)} is ${problem}`)
-    if (Buffer.byteLength(setting.value) > MAX_NAME_BYTES) throw fail(`longer than ${MAX_NAME_BYTES} bytes`)
+    if (Buffer.byteLength(setting.value) > MAX_NAME_BYTES) {
+      throw fail(`longer than ${MAX_NAME_BYTES} bytes`)
+    }
     if (!valid.test(setting.value)) throw fail(`not ${wanted}`)
     return setting
   }
-  const prefix = (flag: TextSetting) => check(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
-  const texts = Object.fromEntries(Object.keys(textSettings).map((flag) => [flag, find(flag as TextSetting)])) as {
+
+  const prefix = (flag: TextSetting) =>
+    check(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
+  const texts = Object.fromEntries(
+    Object.keys(textSettings).map((flag) => [flag, find(flag as TextSetting)]),
+  ) as {
     [flag in TextSetting]?: Setting
   }
-  if (!texts.tlscert && context?.context.windows_cert_store)
+  if (!texts.tlscert && context?.context.windows_cert_store) {
     throw new UsageError(
       `context "${context.name}" (windows_cert_store): certificates in the Windows certificate store are not supported`,
       'export the certificate and its key to PEM files, and save them with --tlscert and --tlskey',
     )
+  }
 
   return {
     ...texts,
@@ -134,10 +148,13 @@ const given = (value: unknown, source: SettingSource): Setting | undefined =>
 export async function withServersOfNsc(settings: Settings): Promise<Settings> {
   const {nsc, server} = settings
   if (!nsc || server.source.from !== 'default') return settings
+
   const {serversOfNsc} = await import('./programs.ts')
   const where = describeSource(nsc, 'nsc')
   const value = parseServers(await serversOfNsc(where, nsc), where)
-  return value.length > 0 ? {...settings, server: {value, source: {...nsc.source, key: 'nsc'}}} : settings
+  return value.length > 0
+    ? {...settings, server: {value, source: {...nsc.source, key: 'nsc'}}}
+    : settings
 }
 
 export function servers(text: Setting | undefined): Setting<Server[]> {
@@ -147,20 +164,31 @@ export function servers(text: Setting | undefined): Setting<Server[]> {
 }
 
 /**
- * A user without a password from a flag or variable is a token, and replaces any other token. User and password of the
- * context are then also sent.
+ * A user without a password from a flag or variable is a token, and replaces any other token. User
+ * and password of the context are then also sent.
  */
-function login({user, password, token}: {[name in 'user' | 'password' | 'token']?: Setting}, saved?: Setting) {
-  const isToken = user && user.source.from !== 'context' && (!password || password.source.from === 'context')
+function login(
+  {user, password, token}: {[name in 'user' | 'password' | 'token']?: Setting},
+  saved?: Setting,
+) {
+  const isToken =
+    user && user.source.from !== 'context' && (!password || password.source.from === 'context')
   return isToken ? {user: saved, password, token: user} : {user, password, token}
 }
 
 /** How long to wait for connections and responses. Contexts have no timeout. */
 export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
   const {value: text, source} = given(flags.timeout, {from: 'flag', name: '--timeout'}) ??
-    given(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {value: DEFAULT_TIMEOUT, source: byDefault}
+    given(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {
+      value: DEFAULT_TIMEOUT,
+      source: byDefault,
+    }
+
   const value = parseDuration(text)
-  if (value !== undefined && value > 0) return {value: Math.min(Math.ceil(value), MAX_TIMER_MS), source}
+  if (value !== undefined && value > 0) {
+    return {value: Math.min(Math.ceil(value), MAX_TIMER_MS), source}
+  }
+
   throw new UsageError(
     `${source.name}: ${quote(text)} is not a duration above 0`,
     'give a number with a unit, for example 500ms, 5s or 1m',
@@ -168,13 +196,17 @@ export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setti
 }
 
 function tlsFirst({tlsfirst: flag}: GivenFlags, context?: NamedContext): Setting<boolean> {
-  if (typeof flag === 'boolean')
+  if (typeof flag === 'boolean') {
     return {value: flag, source: {from: 'flag', name: flag ? '--tlsfirst' : '--no-tlsfirst'}}
+  }
   const saved = context?.context.tls_first === true
   return {value: saved, source: saved ? {from: 'context', name: context?.name ?? ''} : byDefault}
 }
 
-/** The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow changes. */
+/**
+ * The variable cannot unlock a context. Unknown values count as on, so that a typo does not allow
+ * changes.
+ */
 function findReadOnly(
   {NATS_READ_ONLY: value = ''}: NodeJS.ProcessEnv,
   context?: NamedContext,
@@ -187,22 +219,34 @@ function findReadOnly(
 export function describeSource({source}: {source: SettingSource}, setting: SettingName): string {
   const {from, name} = source
   if (from !== 'context') return name
-  const {key} = {nsc: {key: 'nsc'}, tlsfirst: {key: 'tls_first'}, ...textSettings}[setting] as {key?: string}
+  const {key} = {nsc: {key: 'nsc'}, tlsfirst: {key: 'tls_first'}, ...textSettings}[setting] as {
+    key?: string
+  }
   return `context "${name}" (${source.key ?? key})`
 }
 
 /** Parses `socks5://[USER:PASSWORD@]HOST[:PORT]`. */
 export function parseProxy(setting: Setting | undefined): SocksProxy | undefined {
   if (!setting) return undefined
-  const url = /^socks5h?:\/\//i.test(setting.value) && URL.canParse(setting.value) ? new URL(setting.value) : undefined
+
+  const url =
+    /^socks5h?:\/\//i.test(setting.value) && URL.canParse(setting.value)
+      ? new URL(setting.value)
+      : undefined
+
   try {
-    if (url?.hostname)
+    if (url?.hostname) {
       return {
         host: url.hostname.replace(/^\[|\]$/g, ''),
         port: url.port ? Number(url.port) : 1080,
-        ...(url.username && {user: decodeURIComponent(url.username), password: decodeURIComponent(url.password)}),
+        ...(url.username && {
+          user: decodeURIComponent(url.username),
+          password: decodeURIComponent(url.password),
+        }),
       }
+    }
   } catch {}
+
   throw new UsageError(
     `${describeSource(setting, 'socks-proxy')}: ${quote(maskUrls(setting.value))} is not a SOCKS5 proxy`,
     'use socks5://HOST:PORT or socks5://USER:PASSWORD@HOST:PORT',

@@ -13,7 +13,9 @@ export function nameServer({context, server}: Settings): string {
   return context && !isOverride(server) ? context : formatAddress(server.value[0]!)
 }
 
-/** What a command acts on, for questions and reports: `prod`, `10.0.0.1:4222`, `prod, domain edge`. */
+/**
+ * What a command acts on, for questions and reports: `prod`, `10.0.0.1:4222`, `prod, domain edge`.
+ */
 export function describeTarget(settings: Settings): string {
   const {'js-api-prefix': prefix, 'js-domain': domain} = settings
   const server = nameServer(settings)
@@ -23,7 +25,10 @@ export function describeTarget(settings: Settings): string {
 }
 
 /** A warning if NATS_URL names other servers than the context that the user asked for. */
-export function describeOverruled({server}: Settings, {name, context}: SavedContext): string | undefined {
+export function describeOverruled(
+  {server}: Settings,
+  {name, context}: SavedContext,
+): string | undefined {
   if (server.source.from !== 'environment' || context.url === '') return undefined
   const saved = savedAddresses(context.url)
   const used = server.value.map(formatAddress)
@@ -46,12 +51,15 @@ function savedAddresses(url: string): string[] {
  */
 export function refuseIfReadOnly({readOnly}: Settings, action: string): void {
   if (!readOnly) return
+
   const exitCode = ExitCode.Auth
   if (readOnly.from === 'context') {
     const unlock = `nats context add ${shellWord(readOnly.name)} --no-read-only`
     const hint = `use another context, or allow changes: ${unlock}`
     throw new CliError(`context "${readOnly.name}" is read-only, and ${action}`, {exitCode, hint})
   }
-  const hint = 'to allow changes, unset NATS_READ_ONLY, or start the shell or browser without --read-only'
+
+  const hint =
+    'to allow changes, unset NATS_READ_ONLY, or start the shell or browser without --read-only'
   throw new CliError(`read-only mode is on, and ${action}`, {exitCode, hint})
 }

@@ -9,15 +9,29 @@ type File = 'tlsca' | 'tlscert' | 'tlskey'
 
 export async function loadTls(settings: Settings): Promise<Tls> {
   const {tlsca, tlscert, tlskey, tlsfirst, server} = settings
-  const required = Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
-  if (tlscert && !tlskey)
-    throw new UsageError(`${describeSource(tlscert, 'tlscert')} needs its key`, 'give --tlskey as well')
-  if (tlskey && !tlscert)
-    throw new UsageError(`${describeSource(tlskey, 'tlskey')} needs its certificate`, 'give --tlscert as well')
+  const required =
+    Boolean(tlsca || tlscert || tlsfirst.value) || server.value.some(({scheme}) => scheme === 'tls')
+  if (tlscert && !tlskey) {
+    throw new UsageError(
+      `${describeSource(tlscert, 'tlscert')} needs its key`,
+      'give --tlskey as well',
+    )
+  }
+  if (tlskey && !tlscert) {
+    throw new UsageError(
+      `${describeSource(tlskey, 'tlskey')} needs its certificate`,
+      'give --tlscert as well',
+    )
+  }
 
-  const given = {ca: read(tlsca, 'tlsca'), cert: read(tlscert, 'tlscert'), key: read(tlskey, 'tlskey')}
+  const given = {
+    ca: read(tlsca, 'tlsca'),
+    cert: read(tlscert, 'tlscert'),
+    key: read(tlskey, 'tlskey'),
+  }
   if (given.ca || given.cert) await check(given, settings)
   let options: SecureContextOptions | undefined
+
   return {
     required,
     first: tlsfirst.value,
@@ -28,7 +42,10 @@ export async function loadTls(settings: Settings): Promise<Tls> {
   }
 }
 
-async function check(given: {ca?: string; cert?: string; key?: string}, {tlsca, tlscert, tlskey}: Settings) {
+async function check(
+  given: {ca?: string; cert?: string; key?: string},
+  {tlsca, tlscert, tlskey}: Settings,
+) {
   const {createSecureContext} = await import('node:tls')
   const isValid = (options: SecureContextOptions) => {
     try {
@@ -38,15 +55,28 @@ async function check(given: {ca?: string; cert?: string; key?: string}, {tlsca, 
       return false
     }
   }
+
   const fail = (setting: Setting, flag: File, problem: string) => {
-    throw new UsageError(`${describeSource(setting, flag)}: ${shownLocation(setting.value)} ${problem}`)
+    throw new UsageError(
+      `${describeSource(setting, flag)}: ${shownLocation(setting.value)} ${problem}`,
+    )
   }
-  if (given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca})))
+
+  if (given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca}))) {
     fail(tlsca!, 'tlsca', 'contains no certificate')
-  if (given.cert && !isValid({cert: given.cert})) fail(tlscert!, 'tlscert', 'contains no certificate')
-  if (given.key && !isValid({key: given.key})) fail(tlskey!, 'tlskey', 'contains no private key without a passphrase')
-  if (given.cert && !isValid({cert: given.cert, key: given.key}))
+  }
+
+  if (given.cert && !isValid({cert: given.cert})) {
+    fail(tlscert!, 'tlscert', 'contains no certificate')
+  }
+
+  if (given.key && !isValid({key: given.key})) {
+    fail(tlskey!, 'tlskey', 'contains no private key without a passphrase')
+  }
+
+  if (given.cert && !isValid({cert: given.cert, key: given.key})) {
     fail(tlskey!, 'tlskey', 'is not the key of the certificate')
+  }
 }
 
 function read(setting: Setting | undefined, flag: File): string | undefined {

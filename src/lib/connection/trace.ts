@@ -3,10 +3,16 @@ import type {Traffic} from '../wire/connection.ts'
 import {parseProxy, type Settings} from './settings.ts'
 
 const MAX_SHOWN_BYTES = 4096
-/** Replies to older requests are shown with the subject of their inbox instead of that of the request. */
+/**
+ * Replies to older requests are shown with the subject of their inbox instead of that of the
+ * request.
+ */
 const MAX_REQUESTS = 1000
 
-/** Shows requests as `>>> SUBJECT` and replies as `<<< SUBJECT`, each followed by its body, without secrets. */
+/**
+ * Shows requests as `>>> SUBJECT` and replies as `<<< SUBJECT`, each followed by its body, without
+ * secrets.
+ */
 export function traceTraffic(settings: Settings, trace: (text: string) => void): Traffic {
   const mask = masker(settings)
   const inbox = `${settings['inbox-prefix']?.value ?? '_INBOX'}.`
@@ -24,7 +30,11 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
     },
     received(subject, data, headers) {
       if (!subject.startsWith(inbox)) return
-      const header = new TextDecoder().decode(data.subarray(0, headers)).trim().replaceAll('\r\n', '\n')
+
+      const header = new TextDecoder()
+        .decode(data.subarray(0, headers))
+        .trim()
+        .replaceAll('\r\n', '\n')
       const request = requests.get(subject) ?? subject
       const payload = data.subarray(headers)
       const body = isDirectGet(request) ? sizeOf(payload) : withoutValue(request, bodyOf(payload))
@@ -49,7 +59,9 @@ function bodyOf(payload: Uint8Array | string | undefined): string {
   return bytes.length > MAX_SHOWN_BYTES ? `${text}… (${bytes.length} bytes)` : text
 }
 
-/** Returns a function that masks the secrets of these settings, and text that looks like a secret. */
+/**
+ * Returns a function that masks the secrets of these settings, and text that looks like a secret.
+ */
 export function masker(settings: Settings): (text: string) => string {
   const secrets = [
     settings.password?.value,
@@ -62,8 +74,13 @@ export function masker(settings: Settings): (text: string) => string {
       ...new URLSearchParams(path.split('?')[1]).values(),
     ]),
   ]
+
   const patterns = secrets
     .filter((secret): secret is string => !!secret)
-    .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?!\\w)`, 'g'))
-  return (text) => patterns.reduce((masked, pattern) => masked.replace(pattern, MASK), maskSecrets(text))
+    .map(
+      (secret) =>
+        new RegExp(`(?<!\\w)${secret.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?!\\w)`, 'g'),
+    )
+  return (text) =>
+    patterns.reduce((masked, pattern) => masked.replace(pattern, MASK), maskSecrets(text))
 }

@@ -1,4 +1,9 @@
-import type {NatsConnection, PermissionViolationError, QueuedIterator, Status} from '@nats-io/nats-core'
+import type {
+  NatsConnection,
+  PermissionViolationError,
+  QueuedIterator,
+  Status,
+} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../base/errors.ts'
 
 export type LifeEvents = {
@@ -22,11 +27,13 @@ export function watchLife(connection: NatsConnection, events: LifeEvents): () =>
       const {type} = status
       if (type === 'disconnect') events.lost?.()
       if (type === 'reconnect') events.renewed?.()
-      if (type === 'error' && status.error.name === 'PermissionViolationError')
+      if (type === 'error' && status.error.name === 'PermissionViolationError') {
         events.refused?.(status.error as PermissionViolationError)
+      }
     }
     if (!stopped) events.closed?.()
   }
+
   follow().catch(() => {})
   return () => {
     stopped = true
@@ -47,10 +54,15 @@ type WatchedWork = Omit<LifeEvents, 'closed'> & {
  *
  * @throws what `work` throws; CliError (5) when the connection is closed for good
  */
-export async function whileConnected(connection: NatsConnection, work: Promise<void>, options: WatchedWork) {
+export async function whileConnected(
+  connection: NatsConnection,
+  work: Promise<void>,
+  options: WatchedWork,
+) {
   const {interrupt, check, interval = 250, ...events} = options
   const {failed, fail} = failure()
-  const closed = () => fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
+  const closed = () =>
+    fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchLife(connection, {...events, closed})
   const timer = check && setInterval(check, interval)
   let end = () => {}
@@ -59,6 +71,7 @@ export async function whileConnected(connection: NatsConnection, work: Promise<v
   })
   if (interrupt?.aborted) end()
   interrupt?.addEventListener('abort', end)
+
   try {
     await Promise.race([work, failed, interrupted])
   } finally {

@@ -10,13 +10,23 @@ import {Criteria} from '../jetstream/pick.ts'
 export const findFlags = {
   pull: Flags.boolean({summary: 'Only pull consumers'}),
   push: Flags.boolean({summary: 'Only push consumers'}),
-  bound: Flags.boolean({summary: 'Only consumers with a client: a bound subscription, or a waiting pull request'}),
-  waiting: count({summary: 'Only consumers with waiting pull requests, but fewer than this; inverted: more'}),
-  'ack-pending': count({summary: 'Only consumers with pending acknowledgements, but fewer than this; inverted: more'}),
-  pending: count({summary: 'Only consumers with unprocessed messages, but fewer than this; inverted: more'}),
+  bound: Flags.boolean({
+    summary: 'Only consumers with a client: a bound subscription, or a waiting pull request',
+  }),
+  waiting: count({
+    summary: 'Only consumers with waiting pull requests, but fewer than this; inverted: more',
+  }),
+  'ack-pending': count({
+    summary: 'Only consumers with pending acknowledgements, but fewer than this; inverted: more',
+  }),
+  pending: count({
+    summary: 'Only consumers with unprocessed messages, but fewer than this; inverted: more',
+  }),
   idle: duration({summary: 'Only consumers that delivered nothing for this long'}),
   created: duration({summary: 'Only consumers that were created at least this long ago'}),
-  replicas: count({summary: 'Only consumers with at most this many replicas, 0 for any; inverted: at least'}),
+  replicas: count({
+    summary: 'Only consumers with at most this many replicas, 0 for any; inverted: at least',
+  }),
   leader: text('SERVER', 'Only consumers that this server leads'),
   pinned: Flags.boolean({summary: 'Only consumers with a pinned client'}),
   invert: Flags.boolean({allowNo: true, summary: 'Invert all criteria'}),
@@ -42,11 +52,17 @@ export function consumerFilter(
   const criteria = new Criteria<ConsumerInfo>(options.invert)
   criteria.add(options.pull, ({config}) => !isPush(config))
   criteria.add(options.push, ({config}) => isPush(config))
-  criteria.add(options.bound, ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0)
+  criteria.add(
+    options.bound,
+    ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0,
+  )
   criteria.someBelow(options.waiting, ({num_waiting = 0}) => num_waiting)
   criteria.someBelow(options['ack-pending'], ({num_ack_pending = 0}) => num_ack_pending)
   criteria.someBelow(options.pending, ({num_pending = 0}) => num_pending)
-  criteria.add(idle, ({created, delivered}) => now - Date.parse(delivered?.last_active ?? created) >= idle!)
+  criteria.add(
+    idle,
+    ({created, delivered}) => now - Date.parse(delivered?.last_active ?? created) >= idle!,
+  )
   criteria.add(created, (info) => now - Date.parse(info.created) >= created!)
   criteria.atMost(options.replicas || undefined, replicasOf)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
@@ -54,6 +70,7 @@ export function consumerFilter(
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
   )
   criteria.add(level, ({config}) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= level!)
+
   const condition = expression === undefined ? undefined : compileCondition(expression)
   if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
 
@@ -74,4 +91,5 @@ function compileCondition(source: string): Condition {
 const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
-const replicasOf = ({config, cluster}: ConsumerInfo) => config.num_replicas || listPeers(cluster).length + 1
+const replicasOf = ({config, cluster}: ConsumerInfo) =>
+  config.num_replicas || listPeers(cluster).length + 1

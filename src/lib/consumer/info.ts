@@ -1,7 +1,17 @@
 import {clusterRows} from '../jetstream/cluster-info.ts'
 import {hostRows, ifPositive, metadataRows} from '../jetstream/config/metadata.ts'
 import {type ConsumerConfig, type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
-import {age, bytes, goDuration, isTime, localTime, number, serverClock, span, utcTime} from '../output/human.ts'
+import {
+  age,
+  bytes,
+  goDuration,
+  isTime,
+  localTime,
+  number,
+  serverClock,
+  span,
+  utcTime,
+} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
 
 export function renderConsumerInfo(info: ConsumerInfo): string {
@@ -20,7 +30,8 @@ export function renderConsumerInfo(info: ConsumerInfo): string {
 export const renderConsumerState = (info: ConsumerInfo): string =>
   renderRecord(`State for Consumer ${title(info)}`, [{title: 'State', rows: state(info)}])
 
-const title = ({stream_name, name, created}: ConsumerInfo) => `${stream_name} > ${name} created ${localTime(created)}`
+const title = ({stream_name, name, created}: ConsumerInfo) =>
+  `${stream_name} > ${name} created ${localTime(created)}`
 
 /** Converts `last_per_subject` to `Last Per Subject`. */
 export const words = (name = 'none') =>
@@ -31,6 +42,7 @@ function configuration(info: ConsumerInfo): Row[] {
   const push = isPush(config)
   const {filter_subjects: filters, priority_groups: groups, backoff} = config
   const grouped = Boolean(groups?.length)
+
   return [
     ['Name', config.durable_name || info.name],
     ['Description', config.description || undefined],
@@ -44,8 +56,14 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Replay Policy', words(config.replay_policy)],
     ['Maximum Deliveries', ifPositive(config.max_deliver)],
     ['Sampling Rate', config.sample_freq || undefined],
-    ['Rate Limit', ifPositive(config.rate_limit_bps, (bits) => `${bytes(Number(bits) / 8)} / second`)],
-    ['Max Ack Pending', (config.max_ack_pending ?? 0) < 0 ? 'unlimited' : ifPositive(config.max_ack_pending)],
+    [
+      'Rate Limit',
+      ifPositive(config.rate_limit_bps, (bits) => `${bytes(Number(bits) / 8)} / second`),
+    ],
+    [
+      'Max Ack Pending',
+      (config.max_ack_pending ?? 0) < 0 ? 'unlimited' : ifPositive(config.max_ack_pending),
+    ],
     ['Max Waiting Pulls', push ? undefined : ifPositive(config.max_waiting)],
     ['Idle Heartbeat', ifPositive(config.idle_heartbeat, span)],
     ['Flow Control', push ? Boolean(config.flow_control) : undefined],
@@ -56,20 +74,29 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Max Pull MaxBytes', ifPositive(config.max_bytes)],
     [
       'Backoff',
-      backoff?.length ? backoff.map((wait) => goDuration(Math.round(Number(wait) / 1e6))).join(', ') : undefined,
+      backoff?.length
+        ? backoff.map((wait) => goDuration(Math.round(Number(wait) / 1e6))).join(', ')
+        : undefined,
     ],
     ['Replicas', config.num_replicas || undefined],
     ['Memory Storage', config.mem_storage || undefined],
     ['Paused Until Deadline', pauseDeadline(info)],
     ['Priority Policy', grouped ? words(config.priority_policy) : undefined],
     ['Priority Groups', grouped ? groups!.join(', ') : undefined],
-    ['Pinned TTL', config.priority_policy === 'pinned_client' ? ifPositive(config.priority_timeout, span) : undefined],
+    [
+      'Pinned TTL',
+      config.priority_policy === 'pinned_client'
+        ? ifPositive(config.priority_timeout, span)
+        : undefined,
+    ],
   ]
 }
 
 function deliverPolicy({deliver_policy, opt_start_seq, opt_start_time}: ConsumerConfig): string {
   if (deliver_policy === 'by_start_sequence') return `From Sequence ${opt_start_seq}`
-  if (deliver_policy === 'by_start_time' && isTime(opt_start_time)) return `Since ${utcTime(opt_start_time)}`
+  if (deliver_policy === 'by_start_time' && isTime(opt_start_time)) {
+    return `Since ${utcTime(opt_start_time)}`
+  }
   return words(deliver_policy)
 }
 
@@ -83,16 +110,22 @@ function pauseDeadline({config, paused, pause_remaining = 0}: ConsumerInfo): str
 function state(info: ConsumerInfo): Row[] {
   const {config, delivered, ack_floor, priority_groups: groups} = info
   const now = serverClock(info)
-  const limits = {pending: ifPositive(config.max_ack_pending), pulls: ifPositive(config.max_waiting)}
+  const limits = {
+    pending: ifPositive(config.max_ack_pending),
+    pulls: ifPositive(config.max_waiting),
+  }
   const acknowledged = (value: string) => (config.ack_policy === 'none' ? undefined : value)
   const interest = `Active${config.deliver_group ? ` using Queue Group ${config.deliver_group}` : ''}`
+
   return [
     ...hostRows(config),
     ['Last Delivered Message', position(delivered, 'Last delivery', now)],
     ['Acknowledgment Floor', acknowledged(position(ack_floor, 'Last Ack', now))],
     [
       'Outstanding Acks',
-      acknowledged(`${number(info.num_ack_pending ?? 0)}${limits.pending ? ` out of maximum ${limits.pending}` : ''}`),
+      acknowledged(
+        `${number(info.num_ack_pending ?? 0)}${limits.pending ? ` out of maximum ${limits.pending}` : ''}`,
+      ),
     ],
     ['Redelivered Messages', acknowledged(number(info.num_redelivered ?? 0))],
     ['Unprocessed Messages', number(info.num_pending ?? 0)],
@@ -112,7 +145,11 @@ function position(at: ConsumerInfo['delivered'], when: string, now: number): str
   return `Consumer sequence: ${number(at?.consumer_seq ?? 0)} Stream sequence: ${number(at?.stream_seq ?? 0)}${last}`
 }
 
-function pinnedClient({group, pinned_client_id: id, pinned_ts}: NonNullable<ConsumerInfo['priority_groups']>[number]) {
+function pinnedClient({
+  group,
+  pinned_client_id: id,
+  pinned_ts,
+}: NonNullable<ConsumerInfo['priority_groups']>[number]) {
   if (!id) return `${group}: No client`
   return `${group}: pinned ${id}${isTime(pinned_ts) ? ` at ${localTime(pinned_ts)}` : ''}`
 }

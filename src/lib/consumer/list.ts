@@ -17,7 +17,13 @@ import {describeMissing} from '../jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../jetstream/streams.ts'
 import {isTime, serverClock} from '../output/human.ts'
 
-const SORTS = {name: 'name', lag: 'lag', pending: 'pending', 'ack-pending': 'unacknowledged', idle: 'idle'} as const
+const SORTS = {
+  name: 'name',
+  lag: 'lag',
+  pending: 'pending',
+  'ack-pending': 'unacknowledged',
+  idle: 'idle',
+} as const
 
 /** Flags of the commands that list consumers. */
 export const listFlags = {
@@ -25,7 +31,8 @@ export const listFlags = {
   unhealthy: Flags.boolean({summary: 'Show only consumers with a problem, and describe it'}),
   sort: {
     ...sortFlag(SORTS, 'name'),
-    summary: 'Order of the rows; lag is the sum of pending and ack-pending, idle the time since the last delivery',
+    summary:
+      'Order of the rows; lag is the sum of pending and ack-pending, idle the time since the last delivery',
   },
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
   top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
@@ -39,8 +46,9 @@ export const needsState = ({unhealthy, sort, reverse, top}: ListOptions): boolea
 
 /** @throws UsageError for a stream together with --all-streams */
 export function refuseStream({stream}: {stream?: string}, flags: ListOptions): void {
-  if (flags['all-streams'] && stream !== undefined)
+  if (flags['all-streams'] && stream !== undefined) {
     throw new UsageError(`--all-streams lists the consumers of all streams: leave out ${stream}`)
+  }
 }
 
 type Found = {
@@ -52,7 +60,8 @@ type Found = {
 }
 
 /**
- * The consumers of a stream, or of all streams. With `all`, these include the streams of buckets and object stores.
+ * The consumers of a stream, or of all streams. With `all`, these include the streams of buckets
+ * and object stores.
  *
  * @throws ApiError (3) if the stream does not exist
  */
@@ -63,14 +72,20 @@ export async function findConsumers(
 ): Promise<Found> {
   if (stream !== undefined) {
     const listing = await listReachableConsumers(api, stream)
-    return {consumers: listing.items, missing: describeMissingConsumers(stream, listing), streams: []}
+    return {
+      consumers: listing.items,
+      missing: describeMissingConsumers(stream, listing),
+      streams: [],
+    }
   }
+
   const listing = await listReachableStreams(api)
   const isShown = (name: string) => all || !isSystemStream(name)
   const streams = listing.items
     .filter(({config}) => isShown(config.name))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
   const {listings, denied, failure} = await listConsumersOfStreams(api, streams)
+
   // If listing is not permitted for any stream, throw the error for the first one.
   if (denied[0] !== undefined && listings.length === 0) await listConsumers(api, denied[0])
   return {
@@ -94,12 +109,22 @@ type ListedConsumer = ConsumerInfo & {
 export function selectConsumers(consumers: ConsumerInfo[], options: ListOptions): ListedConsumer[] {
   const {unhealthy, sort = 'name', reverse, top} = options
   const selected: ListedConsumer[] = unhealthy
-    ? consumers.map((info) => ({...info, problems: consumerProblems(info)})).filter(({problems}) => problems.length > 0)
+    ? consumers
+        .map((info) => ({...info, problems: consumerProblems(info)}))
+        .filter(({problems}) => problems.length > 0)
     : consumers
+
   const rows = selected.map((info) => {
     const {num_pending: pending = 0, num_ack_pending: unacknowledged = 0} = info
     const name = `${info.stream_name} ${info.name}`
-    return {info, name, pending, unacknowledged, lag: plus(pending, unacknowledged), idle: idleTime(info)}
+    return {
+      info,
+      name,
+      pending,
+      unacknowledged,
+      lag: plus(pending, unacknowledged),
+      idle: idleTime(info),
+    }
   })
   return rank(rows, {by: SORTS[sort], ties: ['name'], reverse, top}).map(({info}) => info)
 }

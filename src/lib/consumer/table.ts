@@ -18,7 +18,10 @@ type Extra = {
 
 type Columns = {[head: string]: (info: ConsumerInfo) => string}
 
-/** Columns that are omitted beside problems if space is short, because the problems mention these numbers. */
+/**
+ * Columns that are omitted beside problems if space is short, because the problems mention these
+ * numbers.
+ */
 const BESIDE_PROBLEMS = ['Ack Pending', 'Unprocessed']
 
 const streamColumn: Columns = {Stream: ({stream_name}) => stream_name}
@@ -28,7 +31,10 @@ const describeProblems = (info: ConsumerInfo) =>
     .join('; ')
 const problemColumn: Columns = {Problem: describeProblems}
 
-/** @param options columns to shorten or omit on a narrow terminal, and those to omit first if they are empty */
+/**
+ * @param options columns to shorten or omit on a narrow terminal, and those to omit first if they
+ *   are empty
+ */
 function renderColumns(
   title: string,
   list: ConsumerInfo[],
@@ -37,7 +43,8 @@ function renderColumns(
 ): Span {
   const head = Object.keys(columns)
   const rows = list.map((info) => Object.values(columns).map((show) => show(info)))
-  const at = (names: string[] = []) => names.map((name) => head.indexOf(name)).filter((position) => position >= 0)
+  const at = (names: string[] = []) =>
+    names.map((name) => head.indexOf(name)).filter((position) => position >= 0)
   const drop = [...emptyColumns(rows, at(options.empty)), ...at(options.drop)]
   return renderTable(title, head, rows, {shorten: at(options.shorten), drop})
 }
@@ -67,14 +74,17 @@ export type ConsumerReportOptions = Extra & {
 }
 
 /**
- * The table of `consumer report`. Unless `raw`, it shows unprocessed messages also as a percentage of those in the
- * stream.
+ * The table of `consumer report`. Unless `raw`, it shows unprocessed messages also as a percentage
+ * of those in the stream.
  */
 export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerReportOptions): Span {
   const {title, messages, raw = false, streams, problems} = options
   const [count, wait] = raw ? [String, goDuration] : [number, duration]
   const share = (pending: Integer, all: Integer = 0) =>
-    raw || pending === 0 || all === 0 ? '' : ` / ${Math.floor((Number(pending) / Number(all)) * 100)}%`
+    raw || pending === 0 || all === 0
+      ? ''
+      : ` / ${Math.floor((Number(pending) / Number(all)) * 100)}%`
+
   const columns: Columns = {
     ...(streams && streamColumn),
     Consumer: ({name}) => name,
@@ -90,6 +100,7 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerRepo
     Cluster: ({cluster}) => peerNames(cluster),
     ...(problems && problemColumn),
   }
+
   return renderColumns(title, list, columns, {
     empty: ['Cluster', 'Redelivered'],
     drop: [

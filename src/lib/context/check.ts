@@ -7,7 +7,12 @@ import {type ConnectionResult, type MaskedContext, maskedContext, renderContext}
 /** The result of a check. An unreadable context only has a name. */
 export type CheckedContext = ({name: string} | MaskedContext) & {valid: boolean; faults: string[]}
 /** `exitCode` is that of commands with this context. */
-export type ContextCheck = {result: CheckedContext; exitCode: number; saved?: SavedContext; attempt?: ConnectionResult}
+export type ContextCheck = {
+  result: CheckedContext
+  exitCode: number
+  saved?: SavedContext
+  attempt?: ConnectionResult
+}
 
 /** Checks a context, its files and settings, and with `connect` the connection. */
 export async function checkContext(
@@ -22,15 +27,26 @@ export async function checkContext(
     const {message, exitCode} = describeError(error)
     return {result: {name, valid: false, faults: [message]}, exitCode}
   }
+
   const faults = missingReferences(saved.context)
   if (faults.length === 0) faults.push(...(await settingsFaults(saved)))
   const attempt = flags.connect ? await tryConnection(saved, flags, warn) : undefined
-  const exitCode = faults.length > 0 ? ExitCode.Usage : attempt?.ok === false ? attempt.exitCode : ExitCode.Done
+  const exitCode =
+    faults.length > 0 ? ExitCode.Usage : attempt?.ok === false ? attempt.exitCode : ExitCode.Done
   if (attempt?.ok === false && !faults.includes(attempt.error)) faults.push(attempt.error)
-  return {result: {...maskedContext(saved, attempt), valid: faults.length === 0, faults}, exitCode, saved, attempt}
+
+  return {
+    result: {...maskedContext(saved, attempt), valid: faults.length === 0, faults},
+    exitCode,
+    saved,
+    attempt,
+  }
 }
 
-/** Finds the errors that commands with this context report before they connect. Does not run nsc and op. */
+/**
+ * Finds the errors that commands with this context report before they connect. Does not run nsc and
+ * op.
+ */
 async function settingsFaults(saved: SavedContext): Promise<string[]> {
   const {resolveSettings} = await import('../connection/settings.ts')
   const {prepare} = await import('../connection/connect.ts')
@@ -38,8 +54,16 @@ async function settingsFaults(saved: SavedContext): Promise<string[]> {
     parseDecode(saved.context.decode, 'decode')
     const settings = resolveSettings({}, {}, saved, VERSION)
     const {nsc, creds, nkey, jwt, seed} = settings
-    const usesProgram = nsc || [creds, nkey, jwt, seed].some((one) => /^(nsc|op):/.test(one?.value ?? ''))
-    const none = {nsc: undefined, creds: undefined, nkey: undefined, jwt: undefined, seed: undefined}
+    const usesProgram =
+      nsc || [creds, nkey, jwt, seed].some((one) => /^(nsc|op):/.test(one?.value ?? ''))
+
+    const none = {
+      nsc: undefined,
+      creds: undefined,
+      nkey: undefined,
+      jwt: undefined,
+      seed: undefined,
+    }
     await prepare(usesProgram ? {...settings, ...none} : settings)
     return []
   } catch (error) {
@@ -50,7 +74,9 @@ async function settingsFaults(saved: SavedContext): Promise<string[]> {
 }
 
 export const renderCheck = ({result, saved, attempt}: ContextCheck): string =>
-  saved ? renderContext(saved, attempt) : `Could not load ${result.name}: ${result.faults.join('; ')}\n`
+  saved
+    ? renderContext(saved, attempt)
+    : `Could not load ${result.name}: ${result.faults.join('; ')}\n`
 
 /** Tests the connection with only the settings of a context, and the given timeout. */
 export async function tryConnection(
@@ -62,7 +88,9 @@ export async function tryConnection(
     const {resolveSettings, withServersOfNsc} = await import('../connection/settings.ts')
     const {closeConnection, openConnection} = await import('../connection/connect.ts')
     const {NATS_TIMEOUT} = process.env
-    const settings = await withServersOfNsc(resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION))
+    const settings = await withServersOfNsc(
+      resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION),
+    )
     await closeConnection(await openConnection(settings, {warn, trace: trace ? warn : undefined}))
     return {ok: true}
   } catch (error) {
@@ -72,5 +100,12 @@ export async function tryConnection(
   }
 }
 
-export const connectionFailure = ({error, exitCode}: ConnectionResult & {ok: false}, result: unknown): CliError =>
-  new CliError(error, {exitCode, result, hint: '`nats context explain --connect` shows which step fails'})
+export const connectionFailure = (
+  {error, exitCode}: ConnectionResult & {ok: false},
+  result: unknown,
+): CliError =>
+  new CliError(error, {
+    exitCode,
+    result,
+    hint: '`nats context explain --connect` shows which step fails',
+  })

@@ -25,11 +25,21 @@ import {embedFiles} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
 const paths = (helpValue: string, summary: string) =>
-  Flags.string({...mayBeEmpty, multiple: true, multipleNonGreedy: true, helpValue, summary: `${summary} (repeatable)`})
+  Flags.string({
+    ...mayBeEmpty,
+    multiple: true,
+    multipleNonGreedy: true,
+    helpValue,
+    summary: `${summary} (repeatable)`,
+  })
 
 /** The flags of `add` and `copy` besides the connection flags, which they save. */
 export const saveFlags = {
-  description: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: 'Description of the context'}),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: 'Description of the context',
+  }),
   decode: Flags.custom<string>({
     ...mayBeEmpty,
     helpValue: 'FORMAT',
@@ -41,10 +51,14 @@ export const saveFlags = {
   })(),
   schema: paths('[SUBJECT=]FILE[:MESSAGE]', 'Default of --schema, saved with an absolute path'),
   'import-path': paths('FOLDER', 'Folder in which to find what schemas import'),
-  'read-only': Flags.boolean({allowNo: true, summary: 'Refuse commands that write or delete, to prevent mistakes'}),
+  'read-only': Flags.boolean({
+    allowNo: true,
+    summary: 'Refuse commands that write or delete, to prevent mistakes',
+  }),
   select: Flags.boolean({summary: 'Select the context and test the connection'}),
   embed: Flags.boolean({
-    summary: 'Save the contents of credentials, nkey, JWT and seed files instead of their paths (not TLS files)',
+    summary:
+      'Save the contents of credentials, nkey, JWT and seed files instead of their paths (not TLS files)',
   }),
 }
 
@@ -65,7 +79,8 @@ export abstract class ContextCommand extends NatsCommand {
   /** Prints which variables take precedence over the selected context. */
   protected noteOverrides(): void {
     const {NATS_CONTEXT, ...others} = process.env
-    // `nats shell` sets this variable for its commands, and reports itself that it keeps its context.
+    // `nats shell` sets this variable for its commands, and reports itself that it keeps its
+    // context.
     const isOwn = NatsCommand.program?.session !== undefined
     for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
   }
@@ -81,28 +96,42 @@ export abstract class ContextCommand extends NatsCommand {
     const {url} = given.settings
     if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
     const copied = source === undefined ? undefined : readContext(source)
+
     const {context} = await updateContext(name, (existing) => {
-      if (copied && existing)
+      if (copied && existing) {
         throw new CliError(`context "${name}" already exists`, {
           exitCode: ExitCode.Conflict,
           hint: 'choose another name, or remove it first with `nats context rm`',
         })
+      }
+
       const result = withGiven(copied ?? existing, given)
       return flags.embed ? embedFiles(result) : result
     })
-    if (given.variables.length > 0) this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
+
+    if (given.variables.length > 0) {
+      this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
+    }
+
     const saved = {name, path: contextPath(name), context}
     if (!flags.select) return this.show(saved)
+
     await selectContext(name)
     return this.show(saved, await tryConnection(saved, flags, this.warn))
   }
 }
 
-/** Makes the paths absolute, and omits empty ones. @throws as Schemas.open, so that no broken schema is saved */
+/**
+ * Makes the paths absolute, and omits empty ones.
+ *
+ * @throws as Schemas.open, so that no broken schema is saved
+ */
 async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
   const schema = flags.schema?.filter(Boolean).map(resolveSchemaFlag)
   const importPaths = flags['import-path']?.filter(Boolean).map((path) => resolve(path))
-  if (schema?.length) await (await import('../codecs/schemas.ts')).Schemas.open({schema, importPaths})
+  if (schema?.length) {
+    await (await import('../codecs/schemas.ts')).Schemas.open({schema, importPaths})
+  }
   return {schema, 'import-path': importPaths}
 }
 
@@ -120,7 +149,10 @@ const savedSettings: Record<string, {key?: string; env?: string}> = {
 /** Settings from the command line and the environment; `variables` are the used ones. */
 type Given = {settings: Partial<Context>; variables: string[]}
 
-/** A flag takes precedence over its variable. An empty flag clears a setting, an empty variable does not. */
+/**
+ * A flag takes precedence over its variable. An empty flag clears a setting, an empty variable does
+ * not.
+ */
 export function givenSettings(flags: Record<string, unknown>, env: NodeJS.ProcessEnv): Given {
   const settings: Record<string, unknown> = {}
   const variables: string[] = []
@@ -131,13 +163,16 @@ export function givenSettings(flags: Record<string, unknown>, env: NodeJS.Proces
     const value = flags[flag] ?? (fromVariable || undefined)
     if (value !== undefined) settings[key] = value
   }
+
   return {settings, variables}
 }
 
 /** Adds settings to a context. As for other commands, a user without a password is a token. */
 export function withGiven(context: Context | undefined, {settings}: Given): Context {
   const result = {...emptyContext, ...context, ...settings}
-  if (settings.user && !result.password) return {...result, user: context?.user ?? '', token: settings.user}
+  if (settings.user && !result.password) {
+    return {...result, user: context?.user ?? '', token: settings.user}
+  }
   return result
 }
 
@@ -147,17 +182,26 @@ export function overrides(env: NodeJS.ProcessEnv): string[] {
     key && variable && env[variable] ? [variable] : [],
   )
   const named = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
+
   return [
-    ...(named ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`] : []),
-    ...(variables.length > 0 ? [`environment variables override the context: ${variables.join(', ')}`] : []),
+    ...(named
+      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`]
+      : []),
+    ...(variables.length > 0
+      ? [`environment variables override the context: ${variables.join(', ')}`]
+      : []),
   ]
 }
 
 export async function pickContext(question: string): Promise<string> {
   const names = contextNames()
-  if (names.length === 0) throw new NotFoundError('no context is saved', 'save one: nats context add NAME --server URL')
-  if (!isInputTerminal() || !isErrorTerminal())
+  if (names.length === 0) {
+    throw new NotFoundError('no context is saved', 'save one: nats context add NAME --server URL')
+  }
+  if (!isInputTerminal() || !isErrorTerminal()) {
     throw new UsageError(`required argument 'name' not provided`, 'see: nats context ls --names')
+  }
+
   const selected = selectedContext()
   return pickName(question, names, (name) => (name === selected ? `${name} (selected)` : name))
 }

@@ -9,7 +9,10 @@ export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode:
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
 
-export function renderContext({name, path, context}: SavedContext, connection?: ConnectionResult): string {
+export function renderContext(
+  {name, path, context}: SavedContext,
+  connection?: ConnectionResult,
+): string {
   const secret = (value: string) => value && '*'
   const reference = (key: ReferenceKey) => {
     const value = context[key]
@@ -18,6 +21,7 @@ export function renderContext({name, path, context}: SavedContext, connection?: 
     if (state === 'embedded') return 'embedded data'
     return `${shownLocation(value, mayHoldSecret(key)).replace(MASK, '*')} (${state})`
   }
+
   const lines: Array<[label: string, value: string]> = [
     ['Description', context.description],
     ['Read-only', context.read_only ? 'true' : ''],
@@ -50,18 +54,36 @@ export function renderContext({name, path, context}: SavedContext, connection?: 
     ['Import Paths', context.import_path.join(', ')],
     ['Connection', connection ? (connection.ok ? 'OK' : connection.error) : ''],
   ]
+
   const shown = lines.filter(([, value]) => value !== '')
   const width = largest(shown.map(([label]) => label.length))
-  const rows = shown.map(([label, value]) => `  ${label.padStart(width)}: ${value.replaceAll('\n', ' ')}`)
+  const rows = shown.map(
+    ([label, value]) => `  ${label.padStart(width)}: ${value.replaceAll('\n', ' ')}`,
+  )
   return `NATS Configuration Context "${name}"\n\n${rows.join('\n')}\n`
 }
 
 /** A context as JSON, without secrets: the keys of its file, and information for scripts. */
-export type MaskedContext = {name: string} & Context & {path: string; selected: boolean; connection?: ConnectionResult}
+export type MaskedContext = {name: string} & Context & {
+    path: string
+    selected: boolean
+    connection?: ConnectionResult
+  }
 
-export function maskedContext({name, path, context}: SavedContext, connection?: ConnectionResult): MaskedContext {
-  const masked = Object.fromEntries(contextKeys.map((key) => [key, maskedValue(key, context[key])])) as Context
-  return {name, ...masked, path, selected: selectedContext() === name, ...(connection && {connection})}
+export function maskedContext(
+  {name, path, context}: SavedContext,
+  connection?: ConnectionResult,
+): MaskedContext {
+  const masked = Object.fromEntries(
+    contextKeys.map((key) => [key, maskedValue(key, context[key])]),
+  ) as Context
+  return {
+    name,
+    ...masked,
+    path,
+    selected: selectedContext() === name,
+    ...(connection && {connection}),
+  }
 }
 
 function maskedValue(key: keyof Context, value: Context[keyof Context]) {
@@ -70,5 +92,7 @@ function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (key === 'url' || key === 'socks_proxy') return maskUrls(value)
   if (key === 'nsc') return shownLocation(value)
   if (!isReference(key)) return value
-  return checkReference(key, value).state === 'embedded' ? MASK : shownLocation(value, mayHoldSecret(key))
+  return checkReference(key, value).state === 'embedded'
+    ? MASK
+    : shownLocation(value, mayHoldSecret(key))
 }

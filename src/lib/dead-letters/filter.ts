@@ -46,10 +46,26 @@ class LetterScope extends MessageScope {
 /** Both methods throw as those of MessageFilter. */
 export type LetterFilter = {matches(found: LetterWithMessage): boolean; finish(): void}
 
-type Options = {subjects?: string[]; expression?: string; decoder?: Decoder; warn: Warn; isStrict: boolean}
+type Options = {
+  subjects?: string[]
+  expression?: string
+  decoder?: Decoder
+  warn: Warn
+  isStrict: boolean
+}
 
-/** Creates the filter of --subject and --expression. @throws UsageError if one is invalid */
-export function createLetterFilter({subjects, expression, decoder, warn, isStrict}: Options): LetterFilter {
+/**
+ * Creates the filter of --subject and --expression.
+ *
+ * @throws UsageError if one is invalid
+ */
+export function createLetterFilter({
+  subjects,
+  expression,
+  decoder,
+  warn,
+  isStrict,
+}: Options): LetterFilter {
   for (const subject of subjects ?? []) checkSubject(subject, '--subject', {wildcards: true})
   const isOnSubject = subjects && matcher(subjects)
   const options = {decoder, warn, isStrict, fields: FIELDS}

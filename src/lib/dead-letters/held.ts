@@ -13,8 +13,9 @@ import type {LetterOrigin} from './origin.ts'
 import type {RemovalTarget} from './remove.ts'
 
 /**
- * Keeps a message while it is neither in its work queue nor published again. That is necessary if the queue has room
- * for the copy only without the original. The stream is never deleted, because another replay may be using it.
+ * Keeps a message while it is neither in its work queue nor published again. That is necessary if
+ * the queue has room for the copy only without the original. The stream is never deleted, because
+ * another replay may be using it.
  */
 export const HELD_STREAM = 'DEAD_LETTERS_HELD'
 
@@ -35,12 +36,17 @@ export class HeldMessages {
     this.prefix = `$DEAD_LETTERS.${domain ?? '_'}`
   }
 
-  /** Creates the stream unless it exists, with the storage and replicas of the stream that the messages come from. */
+  /**
+   * Creates the stream unless it exists, with the storage and replicas of the stream that the
+   * messages come from.
+   */
   async prepare({api, config: like}: LetterOrigin, announcement: Announcement): Promise<void> {
     if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
+
     const config = {
       ...newStream(HELD_STREAM),
-      description: 'Messages that nats dead-letters replay has taken out of a full stream and not published yet',
+      description:
+        'Messages that nats dead-letters replay has taken out of a full stream and not published yet',
       subjects: [`${this.prefix}.>`],
       discard: 'new',
       storage: like.storage,
@@ -49,7 +55,11 @@ export class HeldMessages {
     await createStream(this.api, config, announcement, {chooseLimit: true})
   }
 
-  /** Stores the message of a letter, and reads it back. @throws CliError if the stream does not have it */
+  /**
+   * Stores the message of a letter, and reads it back.
+   *
+   * @throws CliError if the stream does not have it
+   */
   async add(letter: Letter, {message, time}: StreamMessage): Promise<RemovalTarget> {
     const subject = this.toSubject(letter)
     const headers: HeaderList = [
@@ -82,7 +92,11 @@ export class HeldMessages {
     const {headers, data} = toMessage(stored)
     const fields = new Map(headers)
     const block = Buffer.from(fields.get(HEADERS) ?? '', 'base64')
-    const message = {subject: fields.get(SUBJECT) ?? '', data, ...(block.length > 0 && {headers: decodeHeaders(block)})}
+    const message = {
+      subject: fields.get(SUBJECT) ?? '',
+      data,
+      ...(block.length > 0 && {headers: decodeHeaders(block)}),
+    }
     return {
       message: {message, sequence: letter.sequence, time: Number(fields.get(TIME))},
       place: {api: this.api, stream: HELD_STREAM, sequence: stored.seq},

@@ -35,35 +35,58 @@ export type Warn = (text: string) => void
  * Finds the streams with dead letters.
  *
  * @param name use only this stream
- * @throws NotFoundError if there is none; CliError if one cannot be reached, or is empty because it keeps no letters
+ * @throws NotFoundError if there is none; CliError if one cannot be reached, or is empty because it
+ *   keeps no letters
  */
-export async function findStores(api: JetStreamApi, name: string | undefined, warn: Warn): Promise<StreamInfo[]> {
+export async function findStores(
+  api: JetStreamApi,
+  name: string | undefined,
+  warn: Warn,
+): Promise<StreamInfo[]> {
   const stores = name === undefined ? await deadLetterStreams(api) : [await readStore(api, name)]
-  if (stores.length === 0)
+  if (stores.length === 0) {
     throw new NotFoundError('no stream keeps dead letters', 'create one: nats dead-letters setup')
+  }
 
   for (const store of stores) {
     const defect = findStoreDefect(store)
     if (!defect) continue
+
     const problem = `${store.config.name} does not keep dead letters: ${defect}`
-    if (stores.some(({state}) => state.messages > 0)) warn(problem)
-    else throw new CliError(`stream ${problem}`, {hint: '`nats dead-letters setup` says what to change'})
+    if (stores.some(({state}) => state.messages > 0)) {
+      warn(problem)
+    } else {
+      throw new CliError(`stream ${problem}`, {
+        hint: '`nats dead-letters setup` says what to change',
+      })
+    }
   }
+
   return stores
 }
 
 /** Reads all dead letters, the oldest first. */
-export async function readLetters(api: JetStreamApi, stores: StreamInfo[], warn: Warn): Promise<Letter[]> {
+export async function readLetters(
+  api: JetStreamApi,
+  stores: StreamInfo[],
+  warn: Warn,
+): Promise<Letter[]> {
   const letters: Letter[] = []
   for (const {config, state} of stores) {
     if (state.messages === 0) continue
+
     let ignored = 0
     const message: Receiver['message'] = ({subject, body}, {sequence}) => {
       const letter = toLetter(config.name, sequence, subject, body)
       if (letter) letters.push(letter)
       else ignored++
     }
-    const slice = {stream: config.name, subjects: DEAD_LETTER_SUBJECTS, start: {sequence: state.first_seq}}
+
+    const slice = {
+      stream: config.name,
+      subjects: DEAD_LETTER_SUBJECTS,
+      start: {sequence: state.first_seq},
+    }
     await readSlice(api, {...slice, end: state.last_seq}, {message}, {warn})
     if (ignored > 0) warn(`Ignored ${counted(ignored, 'other message')} in ${config.name}`)
   }
@@ -79,7 +102,15 @@ const ADVISORY = {
 function toLetter(store: string, id: Integer, subject: string, body: Buffer): Letter | undefined {
   const advisory = conform(tryJson(body.toString()), ADVISORY)
   const {stream, consumer, stream_seq: sequence, deliveries, reason, timestamp, domain} = advisory
-  if (!isName(stream) || !isName(consumer) || !(sequence > 0) || Number.isNaN(Date.parse(timestamp))) return undefined
+  if (
+    !isName(stream) ||
+    !isName(consumer) ||
+    !(sequence > 0) ||
+    Number.isNaN(Date.parse(timestamp))
+  ) {
+    return undefined
+  }
+
   return {
     id,
     store,
@@ -95,4 +126,5 @@ function toLetter(store: string, id: Integer, subject: string, body: Buffer): Le
 }
 
 /** Identifies the message of a letter. Several consumers can give up on the same one. */
-export const messageKey = ({domain = '', stream, sequence}: Letter): string => `${domain} ${stream} ${sequence}`
+export const messageKey = ({domain = '', stream, sequence}: Letter): string =>
+  `${domain} ${stream} ${sequence}`

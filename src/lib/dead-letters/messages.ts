@@ -14,13 +14,16 @@ import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
 import type {RemovalTarget} from './remove.ts'
 
 /**
- * Maximum number of concurrent requests for information about streams. A request for a stream without a leader lasts
- * until the timeout.
+ * Maximum number of concurrent requests for information about streams. A request for a stream
+ * without a leader lasts until the timeout.
  */
 const STREAMS = 16
 /** Bytes of messages that are in memory at the same time. */
 const MAX_BYTES = 32 * 1024 * 1024
-/** Reading this many times as many messages in one go is still faster than a request for each wanted message. */
+/**
+ * Reading this many times as many messages in one go is still faster than a request for each wanted
+ * message.
+ */
 const DENSITY = 10
 /** How many separate requests are sent at the same time. */
 const REQUESTS = 100
@@ -31,13 +34,19 @@ const GONE = 'no longer stored'
 const DELETED = 'stream deleted'
 const REPLACED = 'stream restored or created again'
 
-/** A letter with its message, or the reason why that cannot be read. `held` is where a replay has put the message. */
+/**
+ * A letter with its message, or the reason why that cannot be read. `held` is where a replay has
+ * put the message.
+ */
 export type LetterWithMessage = {letter: Letter} & (
   | {origin: LetterOrigin; message: StreamMessage; held?: RemovalTarget; problem?: undefined}
   | {origin?: undefined; message?: undefined; held?: undefined; problem: string}
 )
 
-/** Whether a message may still be stored. Other problems, such as a stream without a leader, are temporary. */
+/**
+ * Whether a message may still be stored. Other problems, such as a stream without a leader, are
+ * temporary.
+ */
 export const isStored = (problem: string | undefined): boolean =>
   problem !== GONE && problem !== DELETED && problem !== REPLACED
 
@@ -62,7 +71,10 @@ export async function* readMessages(
   }
 }
 
-/** Returns the message of an expected error instead of throwing it, because other messages may still be readable. */
+/**
+ * Returns the message of an expected error instead of throwing it, because other messages may still
+ * be readable.
+ */
 async function orProblem<T>(work: () => Promise<T>): Promise<T | string> {
   try {
     return await work()
@@ -82,16 +94,24 @@ async function* readStream(
   const bySequence = groupBy(letters, ({sequence}) => sequence)
   const sequences = [...bySequence.keys()]
   let problem: string | undefined
+
   for (let next = 0; next < sequences.length; ) {
     const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, warn)))
     // Further requests would fail in the same way, each after the timeout.
     if (typeof read === 'string') problem = read
 
     const count = typeof read === 'string' ? sequences.length - next : read.count
-    const part = sequences.slice(next, next + count).flatMap((sequence) => bySequence.get(sequence) ?? [])
+    const part = sequences
+      .slice(next, next + count)
+      .flatMap((sequence) => bySequence.get(sequence) ?? [])
     next += count
-    if (typeof read === 'string') yield* part.map((letter) => ({letter, problem: read}))
-    else yield* await mapConcurrently(part, REQUESTS, (letter) => findMessage(letter, origin, read, held))
+    if (typeof read === 'string') {
+      yield* part.map((letter) => ({letter, problem: read}))
+    } else {
+      yield* await mapConcurrently(part, REQUESTS, (letter) =>
+        findMessage(letter, origin, read, held),
+      )
+    }
   }
 }
 
@@ -119,7 +139,9 @@ function matchMessage(
 ): LetterWithMessage {
   const givenUp = Date.parse(letter.given_up)
   // Mirrors and restored streams have messages that are older than the stream.
-  if (Date.parse(origin.created ?? '') > givenUp) return {letter, problem: message.time > givenUp ? GONE : REPLACED}
+  if (Date.parse(origin.created ?? '') > givenUp) {
+    return {letter, problem: message.time > givenUp ? GONE : REPLACED}
+  }
   // A stream in memory starts again with its server, but keeps its time of creation.
   if (message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
   return {letter, origin, message, held}
@@ -129,10 +151,16 @@ function matchMessage(
 type Read = {messages: Map<Integer, StreamMessage>; count: number}
 
 /** Reads some messages, beginning with the one whose sequence is at `start` in the list. */
-function readNext(origin: LetterOrigin, sequences: Integer[], start: number, warn: Warn): Promise<Read> {
+function readNext(
+  origin: LetterOrigin,
+  sequences: Integer[],
+  start: number,
+  warn: Warn,
+): Promise<Read> {
   const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
   const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
-  // Work queues allow no other consumer, and with old servers it would delete messages of an interest stream.
+  // Work queues allow no other consumer, and with old servers it would delete messages of an
+  // interest stream.
   return isDense && origin.config.retention === 'limits'
     ? readInOneGo(origin, sequences, start, range, warn)
     : readEach(origin, sequences.slice(start, start + REQUESTS))
@@ -148,6 +176,7 @@ async function readInOneGo(
   const messages = new Map<Integer, StreamMessage>()
   let next = start
   let bytes = 0
+
   const message: Receiver['message'] = (frame, delivered) => {
     while ((sequences[next] ?? Infinity) < delivered.sequence) next++
     if (sequences[next] !== delivered.sequence) return false
@@ -161,7 +190,12 @@ async function readInOneGo(
     return bytes >= MAX_BYTES
   }
 
-  await readSlice(api, {stream: config.name, subjects: [], start: {sequence: from}, end: to}, {message}, {warn})
+  await readSlice(
+    api,
+    {stream: config.name, subjects: [], start: {sequence: from}, end: to},
+    {message},
+    {warn},
+  )
   return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
 }
 

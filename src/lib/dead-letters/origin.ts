@@ -21,16 +21,24 @@ export async function findDomain(api: JetStreamApi): Promise<string | undefined>
 }
 
 /**
- * Finds the stream of a letter. Reports cross leaf node connections, so it can be in another JetStream domain.
+ * Finds the stream of a letter. Reports cross leaf node connections, so it can be in another
+ * JetStream domain.
  *
  * @param ours the domain of `api`
  * @throws CliError if that domain cannot be addressed; as streamInfo
  */
-export async function findOrigin(api: JetStreamApi, ours: string | undefined, letter: Letter): Promise<LetterOrigin> {
+export async function findOrigin(
+  api: JetStreamApi,
+  ours: string | undefined,
+  letter: Letter,
+): Promise<LetterOrigin> {
   const {stream, domain} = letter
-  if (domain === undefined && ours !== undefined) throw new CliError(`on a server without a domain, not in ${ours}`)
+  if (domain === undefined && ours !== undefined) {
+    throw new CliError(`on a server without a domain, not in ${ours}`)
+  }
 
-  const own = domain === ours ? api : new JetStreamApi(api.connection, {domain, timeout: api.timeout})
+  const own =
+    domain === ours ? api : new JetStreamApi(api.connection, {domain, timeout: api.timeout})
   const {config, created} = await streamInfo(own, stream)
   return {api: own, config, created}
 }

@@ -10,7 +10,11 @@ export function countEach(problems: Iterable<string>): Map<string, number> {
   return counts
 }
 
-/** Creates the error of a replay that cannot be planned. @param hint the way out */
+/**
+ * Creates the error of a replay that cannot be planned.
+ *
+ * @param hint the way out
+ */
 export const refuse = (reason: string, hint: string): CliError =>
   new CliError(`${reason}: nothing was published`, {hint})
 
@@ -25,20 +29,28 @@ export function listNumbers(numbers: Integer[]): string {
     if (last && last.at(-1) === plus(number, -1)) last.push(number)
     else series.push([number])
   }
-  return series.map((one) => (one.length < MIN_RANGE ? one.join(' ') : `${one[0]}-${one.at(-1)}`)).join(' ')
+
+  return series
+    .map((one) => (one.length < MIN_RANGE ? one.join(' ') : `${one[0]}-${one.at(-1)}`))
+    .join(' ')
 }
 
 /** How much of the work is done. */
 type Progress = {done: number; planned: number; noun: string}
 
-/** Creates the error of a command that stopped half-way: `stopped after 500 of 9,500 messages: interrupted`. */
+/**
+ * Creates the error of a command that stopped half-way: `stopped after 500 of 9,500 messages:
+ * interrupted`.
+ */
 export function stoppedAfter(steps: Progress[], cause: unknown, result: object): CliError {
   const {message, hint, exitCode, stack} = describeError(cause)
   if (stack) throw cause
+
   const parts = steps
     .filter(({planned}) => planned > 0)
     .map(({done, planned, noun}) => `${number(done)} of ${counted(planned, noun)}`)
   const isPartial = steps.some(({done}) => done > 0) && !(cause instanceof Interrupted)
+
   return new CliError(`stopped after ${parts.join(' and ')}: ${message}`, {
     exitCode: isPartial ? ExitCode.Partial : exitCode,
     hint,

@@ -26,8 +26,8 @@ export const toLetterSummary = ({letter, message, problem}: LetterWithMessage): 
 })
 
 /**
- * The JSON of a dead letter. `subject`, `time`, `size`, headers and body are those of its message, if that is still
- * stored.
+ * The JSON of a dead letter. `subject`, `time`, `size`, headers and body are those of its message,
+ * if that is still stored.
  */
 export type LetterRecord = Letter & {stored: boolean; problem?: string} & Partial<MessageRecord>
 

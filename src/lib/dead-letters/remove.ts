@@ -10,7 +10,10 @@ import {type Letter, readLetters} from './letters.ts'
 import type {LetterOrigin} from './origin.ts'
 
 const CONCURRENCY = 500
-/** How long (ms) requests may take to complete after an interrupt, so that the command can report what it did. */
+/**
+ * How long (ms) requests may take to complete after an interrupt, so that the command can report
+ * what it did.
+ */
 export const GRACE_MS = 10_000
 
 /**
@@ -34,12 +37,18 @@ export async function checkAgain(
   return (letter) => existing.has(keyOf(letter))
 }
 
-async function currentInfo(api: JetStreamApi, {config, created}: Pick<StreamInfo, 'config' | 'created'>) {
+async function currentInfo(
+  api: JetStreamApi,
+  {config, created}: Pick<StreamInfo, 'config' | 'created'>,
+) {
   const info = await streamInfo(api, config.name)
   if (info.created === created) return info
-  throw new CliError(`stream ${config.name} was deleted and created again meanwhile: nothing was changed`, {
-    exitCode: ExitCode.Conflict,
-  })
+  throw new CliError(
+    `stream ${config.name} was deleted and created again meanwhile: nothing was changed`,
+    {
+      exitCode: ExitCode.Conflict,
+    },
+  )
 }
 
 /** A message to delete. */
@@ -62,7 +71,11 @@ export async function removeMessage(
  *
  * @throws CliError (4) if not
  */
-export async function checkMayRemove(api: JetStreamApi, stream: string, announcement: Announcement): Promise<void> {
+export async function checkMayRemove(
+  api: JetStreamApi,
+  stream: string,
+  announcement: Announcement,
+): Promise<void> {
   try {
     await removeMessage({api, stream, sequence: 0}, announcement)
   } catch (error) {

@@ -14,7 +14,17 @@ export const renderLetter = (letter: Letter, problem = ''): string => {
 }
 
 export function renderLetters(letters: LetterSummary[]): Span {
-  const head = ['ID', 'Given Up', 'Stream', 'Consumer', 'Sequence', 'Subject', 'Deliveries', 'Reason']
+  const head = [
+    'ID',
+    'Given Up',
+    'Stream',
+    'Consumer',
+    'Sequence',
+    'Subject',
+    'Deliveries',
+    'Reason',
+  ]
+
   const rows = letters.map((letter) => [
     String(letter.id),
     localTime(letter.given_up),

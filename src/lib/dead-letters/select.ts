@@ -2,7 +2,15 @@ import {NotFoundError, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import type {Decoder} from '../codecs/decoder.ts'
 import {decodeFlags} from '../codecs/flags.ts'
-import {confirmation, duration, Flags, type Given, repeatable, sequenceArg, text} from '../flags/flags.ts'
+import {
+  confirmation,
+  duration,
+  Flags,
+  type Given,
+  repeatable,
+  sequenceArg,
+  text,
+} from '../flags/flags.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {checkName} from '../jetstream/name.ts'
 import {nearLimits} from '../jetstream/stream-health.ts'
@@ -22,7 +30,10 @@ const filterFlags = {
   ),
   since: duration({summary: 'Only messages that a consumer gave up on in this time: 2h'}),
   ...decodeFlags,
-  decode: text('FORMAT', 'Format of the bodies, for --expression "decoded.total > 100": json, msgpack, …'),
+  decode: text(
+    'FORMAT',
+    'Format of the bodies, for --expression "decoded.total > 100": json, msgpack, …',
+  ),
   store: text('STREAM', 'Stream that keeps the dead letters, if there are several'),
 }
 
@@ -45,7 +56,11 @@ export const idArg = sequenceArg({
 
 export type LetterSelection = Given<typeof selectionFlags> & {id?: Integer[]}
 
-/** An unset shell variable instead of an ID must not select everything. @throws UsageError without a filter */
+/**
+ * An unset shell variable instead of an ID must not select everything.
+ *
+ * @throws UsageError without a filter
+ */
 export function needSelection({
   id,
   stream,
@@ -55,8 +70,16 @@ export function needSelection({
   since,
   all,
 }: LetterSelection & {all?: boolean}) {
-  if (all || [id, stream, consumer, subject, expression, since].some((filter) => filter !== undefined)) return
-  throw new UsageError('no dead letters selected', 'pass their IDs, a filter such as --stream, or --all')
+  if (
+    all ||
+    [id, stream, consumer, subject, expression, since].some((filter) => filter !== undefined)
+  ) {
+    return
+  }
+  throw new UsageError(
+    'no dead letters selected',
+    'pass their IDs, a filter such as --stream, or --all',
+  )
 }
 
 export type Selected = {
@@ -72,7 +95,8 @@ export type Selected = {
  * Checks filters before anything is requested.
  *
  * @param decoder for `decoded` in the expression
- * @param isStrict for commands that delete: reading fails if the expression does, or names a field that no message has
+ * @param isStrict for commands that delete: reading fails if the expression does, or names a field
+ *   that no message has
  * @returns a function that finds the dead letters. It throws a NotFoundError for an unknown id.
  * @throws UsageError for an invalid filter
  */
@@ -88,12 +112,17 @@ export function selector(
 
   return async (api: JetStreamApi): Promise<Selected> => {
     const stores = await findStores(api, store, warn)
-    if (ids.length > 0 && stores.length > 1)
+    if (ids.length > 0 && stores.length > 1) {
       throw new UsageError(
         `IDs are not unique, because ${stores.length} streams keep dead letters`,
         `select one with --store: ${stores.map(({config}) => config.name).join(', ')}`,
       )
-    for (const info of stores) for (const {evidence} of nearLimits(info)) warn(`${info.config.name} ${evidence}`)
+    }
+
+    for (const info of stores) {
+      for (const {evidence} of nearLimits(info)) warn(`${info.config.name} ${evidence}`)
+    }
+
     const all = await readLetters(api, stores, warn)
     const start = since === undefined ? 0 : Date.now() - since
     const letters = (ids.length > 0 ? withIds(all, ids) : all).filter(
@@ -110,16 +139,29 @@ function withIds(letters: Letter[], ids: Integer[]): Letter[] {
   const wanted = new Set(ids)
   const found = letters.filter(({id}) => wanted.delete(id))
   if (wanted.size === 0) return found
-  throw new NotFoundError(`no dead letter has the ID ${[...wanted].join(', ')}`, '`nats dead-letters ls` lists them')
+  throw new NotFoundError(
+    `no dead letter has the ID ${[...wanted].join(', ')}`,
+    '`nats dead-letters ls` lists them',
+  )
 }
 
-async function* readMatching(api: JetStreamApi, letters: Letter[], filter: LetterFilter, warn: Warn) {
+async function* readMatching(
+  api: JetStreamApi,
+  letters: Letter[],
+  filter: LetterFilter,
+  warn: Warn,
+) {
   const unread: string[] = []
   for await (const found of readMessages(api, letters, warn)) {
     if (filter.matches(found)) yield found
     else if (found.problem && isStored(found.problem)) unread.push(found.problem)
   }
-  for (const [problem, count] of countEach(unread))
-    warn(`Omitted ${counted(count, 'dead letter')}, because the message cannot be read now: ${problem}`)
+
+  for (const [problem, count] of countEach(unread)) {
+    warn(
+      `Omitted ${counted(count, 'dead letter')}, because the message cannot be read now: ${problem}`,
+    )
+  }
+
   filter.finish()
 }

@@ -1,5 +1,12 @@
 import {CliError} from '../base/errors.ts'
-import {type Finding, type Note, type Problem, renderFindings, type Severity, worstFirst} from '../output/findings.ts'
+import {
+  type Finding,
+  type Note,
+  type Problem,
+  renderFindings,
+  type Severity,
+  worstFirst,
+} from '../output/findings.ts'
 import {counted, number} from '../output/human.ts'
 import type {Text} from '../output/sanitize.ts'
 import type {Servers} from '../system/servers.ts'
@@ -34,22 +41,37 @@ const warning = check('warning')
 /** A check of `lint`, for the streams of all accounts. */
 function ofStreams(check: StreamRule): Check {
   const {severity, title, why} = RULES[check]
-  return {severity, title, why, more: 'nats lint', find: (system) => rules.problemsOfStreams(system, check)}
+  return {
+    severity,
+    title,
+    why,
+    more: 'nats lint',
+    find: (system) => rules.problemsOfStreams(system, check),
+  }
 }
 
 /** All checks, by the names that `--check` accepts. Causes come before their effects. */
 export const CHECKS = {
   servers: critical('Servers that do not answer', 'list', rules.silentServers),
-  routes: critical('Missing routes between servers of a cluster', 'report routes', rules.missingRoutes),
+  routes: critical(
+    'Missing routes between servers of a cluster',
+    'report routes',
+    rules.missingRoutes,
+  ),
   gateways: critical('Missing gateway connections', 'report gateways', rules.missingGateways),
   meta: critical(
     'JetStream without a quorum: streams and consumers cannot be created or changed',
     'report jetstream',
     ({meta}) =>
-      [...meta].flatMap(([domain, group]) => rules.withoutQuorum(domain ? `domain ${domain}` : 'JetStream', group)),
+      [...meta].flatMap(([domain, group]) =>
+        rules.withoutQuorum(domain ? `domain ${domain}` : 'JetStream', group),
+      ),
   ),
-  streams: critical('Streams without a quorum: they neither store nor deliver messages', 'stream-check', ({streams}) =>
-    streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
+  streams: critical(
+    'Streams without a quorum: they neither store nor deliver messages',
+    'stream-check',
+    ({streams}) =>
+      streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
   ),
   leader: ofStreams('leader'),
   blocked: ofStreams('blocked'),
@@ -59,7 +81,11 @@ export const CHECKS = {
   copies: ofStreams('copies'),
   filters: ofStreams('filters'),
   health: critical('Servers that report a problem', 'report health', rules.unhealthyServers),
-  members: warning('JetStream servers that are offline or behind', 'report jetstream', rules.laggingMembers),
+  members: warning(
+    'JetStream servers that are offline or behind',
+    'report jetstream',
+    rules.laggingMembers,
+  ),
   replicas: warning(
     'Replicas of streams and consumers that are offline or behind',
     'stream-check --unsynced',
@@ -80,32 +106,58 @@ export const CHECKS = {
   storage: warning('Servers near their JetStream limits', 'report jetstream', (system, {usage}) =>
     rules.nearStorageLimits(system, {memory: usage, storage: usage}),
   ),
-  accounts: warning('Accounts near their JetStream limits', 'report accounts', ({accounts}, {usage}) =>
-    accounts.flatMap(({name, ...spaces}) => rules.nearLimits(name, spaces, usage)),
+  accounts: warning(
+    'Accounts near their JetStream limits',
+    'report accounts',
+    ({accounts}, {usage}) =>
+      accounts.flatMap(({name, ...spaces}) => rules.nearLimits(name, spaces, usage)),
   ),
-  connections: warning('Servers near their connection limit', 'report connections', ({servers}, {usage}) =>
-    servers.flatMap(({name, connections}) => rules.nearLimits(name, {connections}, usage, number)),
+  connections: warning(
+    'Servers near their connection limit',
+    'report connections',
+    ({servers}, {usage}) =>
+      servers.flatMap(({name, connections}) =>
+        rules.nearLimits(name, {connections}, usage, number),
+      ),
   ),
   certificates: warning('Certificates that expire soon', 'request variables', (system, {expiry}) =>
-    rules.expiringCertificates(system, Date.now(), {warning: expiry, critical: Math.min(expiry, DAY_MS)}),
+    rules.expiringCertificates(system, Date.now(), {
+      warning: expiry,
+      critical: Math.min(expiry, DAY_MS),
+    }),
   ),
-  api: warning('Servers with many waiting JetStream API requests', 'report jetstream', rules.waitingRequests),
-  cpu: warning('Servers with a high CPU usage', 'report cpu', (system, {usage}) => rules.busyServers(system, usage)),
+  api: warning(
+    'Servers with many waiting JetStream API requests',
+    'report jetstream',
+    rules.waitingRequests,
+  ),
+  cpu: warning('Servers with a high CPU usage', 'report cpu', (system, {usage}) =>
+    rules.busyServers(system, usage),
+  ),
   'slow-consumers': warning(
     'Servers that disconnected slow consumers',
     'report connections --state closed',
     rules.slowConsumers,
   ),
   clocks: warning('Clocks that are not synchronized', 'request variables', rules.wrongClocks),
-  folders: warning('JetStream directories that are shared or out of date', 'request jetstream', rules.wrongFolders),
+  folders: warning(
+    'JetStream directories that are shared or out of date',
+    'request jetstream',
+    rules.wrongFolders,
+  ),
   versions: warning('Servers of different versions', 'list', rules.differentVersions),
-  monitoring: warning('Monitoring pages that every network can reach', 'request variables', rules.openMonitoring),
+  monitoring: warning(
+    'Monitoring pages that every network can reach',
+    'request variables',
+    rules.openMonitoring,
+  ),
 }
 
 export type CheckName = keyof typeof CHECKS
 
 /**
- * @throws CliError when no server returns its variables: this is not a system account (4), or none answers in time (6)
+ * @throws CliError when no server returns its variables: this is not a system account (4), or none
+ *   answers in time (6)
  */
 export const readWholeSystem = (servers: Servers): Promise<System> =>
   readSystem(async (question, read) => {
@@ -138,18 +190,52 @@ export type Diagnosis = {
 const ADVICE: CheckName[] = ['no-dead-letters']
 
 /** @param advice the checks whose findings are only notes */
-export function diagnose(system: System, checks: CheckName[], thresholds: Thresholds, advice = ADVICE): Diagnosis {
+export function diagnose(
+  system: System,
+  checks: CheckName[],
+  thresholds: Thresholds,
+  advice = ADVICE,
+): Diagnosis {
   const found = checks.flatMap((check) => {
     const {find, severity: usual, more: command}: Check = CHECKS[check]
-    return find(system, thresholds).map(({severity = usual, ...problem}) => ({check, severity, ...problem, command}))
+    return find(system, thresholds).map(({severity = usual, ...problem}) => ({
+      check,
+      severity,
+      ...problem,
+      command,
+    }))
   })
-  const [servers, streams, accounts] = [system.servers.length, system.streams.length, system.accounts.length]
+
+  const servers = system.servers.length
+  const streams = system.streams.length
+  const accounts = system.accounts.length
   const sorted = worstFirst(found.filter(({check}) => !advice.includes(check)))
-  const notes = found.filter(({check}) => advice.includes(check)).map(({severity: _, ...note}) => note)
-  return {status: sorted[0]?.severity ?? 'ok', findings: sorted, notes, checks, servers, streams, accounts}
+  const notes = found
+    .filter(({check}) => advice.includes(check))
+    .map(({severity: _, ...note}) => note)
+
+  return {
+    status: sorted[0]?.severity ?? 'ok',
+    findings: sorted,
+    notes,
+    checks,
+    servers,
+    streams,
+    accounts,
+  }
 }
 
-export function renderDiagnosis({findings, notes, checks, servers, streams}: Diagnosis): Promise<Text> {
-  const scope = [counted(servers, 'server'), counted(streams, 'stream'), counted(checks.length, 'check')]
+export function renderDiagnosis({
+  findings,
+  notes,
+  checks,
+  servers,
+  streams,
+}: Diagnosis): Promise<Text> {
+  const scope = [
+    counted(servers, 'server'),
+    counted(streams, 'stream'),
+    counted(checks.length, 'check'),
+  ]
   return renderFindings(findings, CHECKS, scope.join(', '), notes)
 }

@@ -8,7 +8,16 @@ import type {ConsumerInfo} from '../jetstream/consumers.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted, duration, isTime, number, serverClock} from '../output/human.ts'
 import type {CheckLimits, CheckStatus, CheckVerdict, Follower, Measure} from './status.ts'
-import {checkFollowers, compare, countLimit, demand, expectCount, merged, readFollower, time} from './status.ts'
+import {
+  checkFollowers,
+  compare,
+  countLimit,
+  demand,
+  expectCount,
+  merged,
+  readFollower,
+  time,
+} from './status.ts'
 
 /** Prefix of thresholds in the metadata of a stream or consumer, as in the Go client. */
 const PREFIX = 'io.nats.monitor.'
@@ -23,10 +32,15 @@ const orNone =
 const COUNT = {wanted: 'a count', read: orNone<Integer>(parseCount)}
 const atCount = (summary: string) => ({...COUNT, flag: count({summary})})
 const atLimit = (summary: string) => ({...COUNT, flag: countLimit(summary)})
-const afterTime = (summary: string) => ({wanted: 'a duration', read: orNone(parseDuration), flag: time(summary)})
+const afterTime = (summary: string) => ({
+  wanted: 'a duration',
+  read: orNone(parseDuration),
+  flag: time(summary),
+})
 const SWITCH = {
   wanted: 'true or false',
-  read: (text: string) => (/^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined),
+  read: (text: string) =>
+    /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined,
 }
 
 type Readers = {[name: string]: {wanted: string; read: (text: string) => unknown; flag: unknown}}
@@ -38,20 +52,31 @@ const flagsOf = <R extends Readers>(thresholds: R) =>
   }
 
 /**
- * Completes the given thresholds with those in the metadata of a stream or consumer, unless `io.nats.monitor.enabled`
- * is false there. Invalid thresholds are reported as a status, because they would never raise an alert.
+ * Completes the given thresholds with those in the metadata of a stream or consumer, unless
+ * `io.nats.monitor.enabled` is false there. Invalid thresholds are reported as a status, because
+ * they would never raise an alert.
  */
-function thresholdsOf<R extends Readers>(readers: R, {metadata}: {metadata?: unknown}, given: Thresholds<R>) {
+function thresholdsOf<R extends Readers>(
+  readers: R,
+  {metadata}: {metadata?: unknown},
+  given: Thresholds<R>,
+) {
   const saved = isObject(metadata) ? metadata : {}
   const isEnabled = SWITCH.read(String(saved[`${PREFIX}enabled`] ?? true)) !== false
   const thresholds: {[name: string]: unknown} = {}
   const problems: CheckStatus[] = []
+
   for (const [name, {wanted, read}] of Object.entries(readers)) {
     const text = isEnabled ? saved[PREFIX + name] : undefined
     thresholds[name] = given[name] ?? (text === undefined ? undefined : read(String(text)))
-    if (text !== undefined && thresholds[name] === undefined)
-      problems.push({level: 'unknown', text: `metadata ${PREFIX}${name}: ${quote(String(text))} is not ${wanted}`})
+    if (text !== undefined && thresholds[name] === undefined) {
+      problems.push({
+        level: 'unknown',
+        text: `metadata ${PREFIX}${name}: ${quote(String(text))} is not ${wanted}`,
+      })
+    }
   }
+
   return {thresholds: thresholds as Thresholds<R>, problems}
 }
 
@@ -73,7 +98,10 @@ export const streamFlags = flagsOf(STREAM_THRESHOLDS)
 /** Durations are in milliseconds. */
 export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
 
-/** Compares a stream with the given thresholds and those in its metadata, such as `io.nats.monitor.msgs-warn`. */
+/**
+ * Compares a stream with the given thresholds and those in its metadata, such as
+ * `io.nats.monitor.msgs-warn`.
+ */
 export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): CheckVerdict {
   const {thresholds, problems} = thresholdsOf(STREAM_THRESHOLDS, info.config, given)
   return merged([
@@ -87,7 +115,12 @@ export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): C
 function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {messages} = state
   const subjects = readInteger(state.num_subjects)
-  const ofMessages = {warn: thresholds['msgs-warn'], critical: thresholds['msgs-critical'], isLow: true}
+  const ofMessages = {
+    warn: thresholds['msgs-warn'],
+    critical: thresholds['msgs-critical'],
+    isLow: true,
+  }
+
   const ofSubjects = {warn: thresholds['subjects-warn'], critical: thresholds['subjects-critical']}
   return {
     statuses: [
@@ -97,12 +130,20 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
     ],
     measures: [
       {name: 'messages', value: messages, ...ofMessages, help: 'Messages stored in the stream'},
-      {name: 'subjects', value: subjects, ...ofSubjects, help: 'Subjects of the messages in the stream'},
+      {
+        name: 'subjects',
+        value: subjects,
+        ...ofSubjects,
+        help: 'Subjects of the messages in the stream',
+      },
     ],
   }
 }
 
-/** Reports thresholds that are meant as "this many or more": they would never raise an alert on a growing stream. */
+/**
+ * Reports thresholds that are meant as "this many or more": they would never raise an alert on a
+ * growing stream.
+ */
 function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
   const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
@@ -110,12 +151,23 @@ function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
 }
 
 function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
-  const {'peer-expect': expected, 'peer-lag-critical': lag, 'peer-seen-critical': silence} = thresholds
+  const {
+    'peer-expect': expected,
+    'peer-lag-critical': lag,
+    'peer-seen-critical': silence,
+  } = thresholds
   if (!expected && !lag && !silence) return {statuses: [], measures: []}
-  if (!cluster?.name) return {statuses: [demand(false, 'the stream is not clustered')], measures: []}
+  if (!cluster?.name) {
+    return {statuses: [demand(false, 'the stream is not clustered')], measures: []}
+  }
+
   const replicas = listPeers(cluster)
   const size = replicas.length + (cluster.leader ? 1 : 0)
-  const {statuses, lagged, inactive} = checkFollowers('replica', replicas.map(readFollower), {lag, silence})
+  const {statuses, lagged, inactive} = checkFollowers('replica', replicas.map(readFollower), {
+    lag,
+    silence,
+  })
+
   return {
     statuses: [
       ...(cluster.leader ? [] : [demand(false, 'there is no leader')]),
@@ -123,7 +175,13 @@ function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckV
       ...statuses,
     ],
     measures: [
-      {name: 'peers', value: size, warn: expected, critical: expected, help: 'Servers that keep the stream'},
+      {
+        name: 'peers',
+        value: size,
+        warn: expected,
+        critical: expected,
+        help: 'Servers that keep the stream',
+      },
       {name: 'peer_lagged', value: lagged, help: 'Replicas that are too many operations behind'},
       {name: 'peer_inactive', value: inactive, help: 'Replicas that were not seen for too long'},
     ],
@@ -131,15 +189,27 @@ function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckV
 }
 
 function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
-  const {'lag-critical': lag, 'seen-critical': silence, 'min-sources': least, 'max-sources': most} = thresholds
+  const {
+    'lag-critical': lag,
+    'seen-critical': silence,
+    'min-sources': least,
+    'max-sources': most,
+  } = thresholds
+
   const own = Array.isArray(sources) ? sources : []
   const copied = mirror ? [mirror] : own
-  const {statuses, lagged, inactive} = checkFollowers('source', copied.map(readFollower), {lag, silence})
+  const {statuses, lagged, inactive} = checkFollowers('source', copied.map(readFollower), {
+    lag,
+    silence,
+  })
   const isWatched = Boolean(lag || silence)
+
   return {
     statuses: [
       ...(least || most ? [expectCount(own.length, 'source', least, most)] : []),
-      ...(isWatched && copied.length === 0 ? [demand(false, 'the stream has neither a mirror nor sources')] : statuses),
+      ...(isWatched && copied.length === 0
+        ? [demand(false, 'the stream has neither a mirror nor sources')]
+        : statuses),
     ],
     measures: [
       {
@@ -153,8 +223,16 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
       ...(mirror ? measureMirror(readFollower(mirror), thresholds) : []),
       ...(isWatched
         ? [
-            {name: 'sources_lagged', value: lagged, help: 'Sources that are too many messages behind'},
-            {name: 'sources_inactive', value: inactive, help: 'Sources that were not seen for too long'},
+            {
+              name: 'sources_lagged',
+              value: lagged,
+              help: 'Sources that are too many messages behind',
+            },
+            {
+              name: 'sources_inactive',
+              value: inactive,
+              help: 'Sources that were not seen for too long',
+            },
           ]
         : []),
     ],
@@ -165,7 +243,12 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
 function measureMirror({lag, silence}: Follower, thresholds: StreamThresholds): Measure[] {
   const {'lag-critical': mostLag, 'seen-critical': mostSilence} = thresholds
   return [
-    {name: 'lag', value: lag, critical: mostLag, help: 'Messages that the mirror is behind its origin'},
+    {
+      name: 'lag',
+      value: lag,
+      critical: mostLag,
+      help: 'Messages that the mirror is behind its origin',
+    },
     {
       name: 'active',
       value: silence === Infinity ? -1 : silence / 1000,
@@ -183,7 +266,10 @@ export const CONSUMER_THRESHOLDS = {
   'last-delivery-critical': afterTime('Critical when nothing was delivered for this long'),
   'last-ack-critical': afterTime('Critical when nothing was acknowledged for this long'),
   'redelivery-critical': atLimit('Critical at this many redelivered messages'),
-  pinned: {...SWITCH, flag: Flags.boolean({summary: 'Critical when a priority group has no pinned client'})},
+  pinned: {
+    ...SWITCH,
+    flag: Flags.boolean({summary: 'Critical when a priority group has no pinned client'}),
+  },
 }
 
 export const consumerFlags = flagsOf(CONSUMER_THRESHOLDS)
@@ -199,24 +285,51 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
     value: readInteger(info[field]),
     critical: thresholds[flag],
   }))
+
   const now = serverClock(info)
   return {
     statuses: [
       ...problems,
-      ...counts.flatMap(({title, value, critical}) => compare(value, {critical}, `${title}: ${number(value)}`)),
-      ...checkAge('delivery', info.delivered?.last_active, now, thresholds['last-delivery-critical']),
-      ...checkAge('acknowledgement', info.ack_floor?.last_active, now, thresholds['last-ack-critical']),
+      ...counts.flatMap(({title, value, critical}) =>
+        compare(value, {critical}, `${title}: ${number(value)}`),
+      ),
+      ...checkAge(
+        'delivery',
+        info.delivered?.last_active,
+        now,
+        thresholds['last-delivery-critical'],
+      ),
+      ...checkAge(
+        'acknowledgement',
+        info.ack_floor?.last_active,
+        now,
+        thresholds['last-ack-critical'],
+      ),
       ...(thresholds.pinned ? checkPinned(info) : []),
     ],
     measures: counts.map(({title: _, ...measure}) => measure),
   }
 }
 
-/** Counts of a consumer: field, threshold, name of the metric, title of the status, and description. */
+/**
+ * Counts of a consumer: field, threshold, name of the metric, title of the status, and description.
+ */
 const COUNTS = [
-  ['num_ack_pending', 'outstanding-ack-critical', 'ack_pending', 'Ack Pending', 'Unacknowledged messages'],
+  [
+    'num_ack_pending',
+    'outstanding-ack-critical',
+    'ack_pending',
+    'Ack Pending',
+    'Unacknowledged messages',
+  ],
   ['num_waiting', 'waiting-critical', 'pull_waiting', 'Waiting Pulls', 'Waiting pull requests'],
-  ['num_pending', 'unprocessed-critical', 'pending', 'Unprocessed Messages', 'Undelivered messages'],
+  [
+    'num_pending',
+    'unprocessed-critical',
+    'pending',
+    'Unprocessed Messages',
+    'Undelivered messages',
+  ],
   [
     'num_redelivered',
     'redelivery-critical',
@@ -226,7 +339,12 @@ const COUNTS = [
   ],
 ] as const
 
-function checkAge(what: string, last: string | undefined, now: number, critical: number | undefined): CheckStatus[] {
+function checkAge(
+  what: string,
+  last: string | undefined,
+  now: number,
+  critical: number | undefined,
+): CheckStatus[] {
   if (!critical) return []
   if (!isTime(last)) return [demand(false, `No ${what} yet`)]
   const age = Math.max(0, now - Date.parse(last))
@@ -234,10 +352,16 @@ function checkAge(what: string, last: string | undefined, now: number, critical:
 }
 
 function checkPinned({config, priority_groups}: ConsumerInfo): CheckStatus[] {
-  if (config.priority_policy !== 'pinned_client') return [demand(false, 'the consumer does not pin clients')]
+  if (config.priority_policy !== 'pinned_client') {
+    return [demand(false, 'the consumer does not pin clients')]
+  }
+
   const groups = Array.isArray(priority_groups) ? priority_groups : []
   if (groups.length === 0) return [demand(false, 'no client is pinned')]
   return groups.map(({group, pinned_client_id: id}) =>
-    demand(Boolean(id), id ? `group ${group} has a pinned client` : `group ${group} has no pinned client`),
+    demand(
+      Boolean(id),
+      id ? `group ${group} has a pinned client` : `group ${group} has no pinned client`,
+    ),
   )
 }

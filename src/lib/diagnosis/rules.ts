@@ -3,10 +3,24 @@ import {limitReports, unrecorded} from '../jetstream/dead-letters.ts'
 import type {Problem} from '../output/findings.ts'
 import {bytes, counted, duration} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
-import {describeCertificate, describeSpace, isNear, type ServerFacts, type Space} from './servers.ts'
-import {consumerTitle, formatStreamTitle, type Peer, type RaftGroup, type System, type SystemStream} from './system.ts'
+import {
+  describeCertificate,
+  describeSpace,
+  isNear,
+  type ServerFacts,
+  type Space,
+} from './servers.ts'
+import {
+  consumerTitle,
+  formatStreamTitle,
+  type Peer,
+  type RaftGroup,
+  type System,
+  type SystemStream,
+} from './system.ts'
 
-// Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint` some.
+// Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint`
+// some.
 
 /** By default, a server drops API requests when 10,000 are waiting. */
 const MAX_REQUESTS = 1000
@@ -18,7 +32,10 @@ const FULL = 0.98
 type Servers = Pick<System, 'servers'>
 
 /** Reports each server for which `find` returns evidence. */
-export const ofServers = ({servers}: Servers, find: (server: ServerFacts) => string | false | undefined): Problem[] =>
+export const ofServers = (
+  {servers}: Servers,
+  find: (server: ServerFacts) => string | false | undefined,
+): Problem[] =>
   servers.flatMap((server) => {
     const evidence = find(server)
     return evidence ? [{object: server.name, evidence}] : []
@@ -41,11 +58,17 @@ export const nearLimits = (
     return [{object, evidence, ...(isNear(space, FULL) ? {severity: 'critical'} : {})}]
   })
 
-export const nearStorageLimits = ({servers}: Servers, usage: {memory: number; storage: number}): Problem[] =>
+export const nearStorageLimits = (
+  {servers}: Servers,
+  usage: {memory: number; storage: number},
+): Problem[] =>
   servers.flatMap(({name, jetstream}) => {
     if (!jetstream) return []
     const {memory, storage} = jetstream
-    return [...nearLimits(name, {memory}, usage.memory), ...nearLimits(name, {storage}, usage.storage)]
+    return [
+      ...nearLimits(name, {memory}, usage.memory),
+      ...nearLimits(name, {storage}, usage.storage),
+    ]
   })
 
 /** @param limits milliseconds before the expiry */
@@ -66,7 +89,11 @@ export const expiringCertificates = (
 
 /** @param share of all cores, from 0 to 1 */
 export const busyServers = (system: Servers, share: number): Problem[] =>
-  ofServers(system, ({load, cores}) => load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`)
+  ofServers(
+    system,
+    ({load, cores}) =>
+      load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`,
+  )
 
 export const slowConsumers = (system: Servers): Problem[] =>
   ofServers(
@@ -79,24 +106,38 @@ export const openMonitoring = (system: Servers): Problem[] =>
   ofServers(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
 
 /**
- * Reports servers that did not answer. If a fault has no server name, it gets the name of a server that is known to
- * other servers and did not answer.
+ * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
+ * that is known to other servers and did not answer.
  */
 export function silentServers({servers, faults, routes, gateways, meta}: System): Problem[] {
   const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
   // A server that hangs keeps its connections.
-  const connected = [...routes.values()].flatMap((remotes) => [...remotes.values()].map(({name}) => name))
+  const connected = [...routes.values()].flatMap((remotes) =>
+    [...remotes.values()].map(({name}) => name),
+  )
+
   // The member that was seen most recently is the most likely one.
-  const members = [...meta.values()].flatMap(({peers}) => peers).toSorted((a, b) => (a.silence < b.silence ? -1 : 1))
+  const members = [...meta.values()]
+    .flatMap(({peers}) => peers)
+    .toSorted((a, b) => (a.silence < b.silence ? -1 : 1))
   const remotes = [...gateways.values()].flatMap((outbound) => [...outbound])
-  const unnamed = remotes.flatMap(([cluster, id]) => (answered.has(id) ? [] : [`a server of cluster ${cluster}`]))
+  const unnamed = remotes.flatMap(([cluster, id]) =>
+    answered.has(id) ? [] : [`a server of cluster ${cluster}`],
+  )
   const known = new Set([...connected, ...members.map(({name}) => name), ...unnamed])
   const names = [...known].filter((name) => !answered.has(name))
+
   // A slow server may have failed to answer several questions. It is reported once.
-  const distinct = faults.filter(({server}, i) => !server || faults.findIndex((other) => other.server === server) === i)
+  const distinct = faults.filter(
+    ({server}, i) => !server || faults.findIndex((other) => other.server === server) === i,
+  )
   return distinct.map(({server: object = names.shift() ?? 'a server', problem}) => {
     const links = connected.filter((name) => name === object).length
-    return {object, evidence: links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem}
+    return {
+      object,
+      evidence:
+        links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
+    }
   })
 }
 
@@ -104,10 +145,13 @@ export function silentServers({servers, faults, routes, gateways, meta}: System)
 export const missingRoutes = ({servers, routes}: System): Problem[] =>
   servers.flatMap((one, i) =>
     servers.slice(i + 1).flatMap((other) => {
-      const [there, back] = [routes.get(one.id), routes.get(other.id)]
+      const there = routes.get(one.id)
+      const back = routes.get(other.id)
       if (!one.cluster || one.cluster !== other.cluster || !there || !back) return []
       if (there.has(other.id) && back.has(one.id)) return []
-      return [{object: `${one.name} and ${other.name}`, evidence: `both are in cluster ${one.cluster}`}]
+      return [
+        {object: `${one.name} and ${other.name}`, evidence: `both are in cluster ${one.cluster}`},
+      ]
     }),
   )
 
@@ -115,7 +159,10 @@ export const missingGateways = ({servers, gateways}: System): Problem[] =>
   servers.flatMap(({id, name, gateways: configured}) => {
     const connected = gateways.get(id)
     const missing = connected ? configured.filter((cluster) => !connected.has(cluster)) : []
-    return missing.map((cluster) => ({object: name, evidence: `is not connected to cluster ${cluster}`}))
+    return missing.map((cluster) => ({
+      object: name,
+      evidence: `is not connected to cluster ${cluster}`,
+    }))
   })
 
 export const unhealthyServers = ({unhealthy}: System): Problem[] =>
@@ -128,26 +175,38 @@ export const unhealthyServers = ({unhealthy}: System): Problem[] =>
 export function wrongClocks(system: System): Problem[] {
   const {servers} = system
   const center = ({ahead}: ServerFacts) => ahead.least + ahead.most
-  const middle = servers.toSorted((a, b) => center(a) - center(b))[Math.floor((servers.length - 1) / 2)]!
+  const middle = servers.toSorted((a, b) => center(a) - center(b))[
+    Math.floor((servers.length - 1) / 2)
+  ]!
+
   return ofServers(system, ({ahead}) => {
-    const [before, behind] = [ahead.least - middle.ahead.most, middle.ahead.least - ahead.most]
+    const before = ahead.least - middle.ahead.most
+    const behind = middle.ahead.least - ahead.most
     const skew = Math.max(before, behind)
-    return skew > MAX_SKEW_MS && `${duration(skew)} ${before > 0 ? 'ahead of' : 'behind'} ${middle.name}`
+    return (
+      skew > MAX_SKEW_MS && `${duration(skew)} ${before > 0 ? 'ahead of' : 'behind'} ${middle.name}`
+    )
   })
 }
 
 /** Compares each version with the most common one. */
 export function differentVersions(system: System): Problem[] {
   const {servers} = system
-  const countOf = ({version}: ServerFacts) => servers.filter((other) => other.version === version).length
+  const countOf = ({version}: ServerFacts) =>
+    servers.filter((other) => other.version === version).length
   const usual = servers.reduce((best, server) => (countOf(server) > countOf(best) ? server : best))
+
   return ofServers(
     system,
-    ({version}) => version !== usual.version && `runs ${version}, ${usual.name} runs ${usual.version}`,
+    ({version}) =>
+      version !== usual.version && `runs ${version}, ${usual.name} runs ${usual.version}`,
   )
 }
 
-export function withoutQuorum(object: string, {leader, members, size, peers}: RaftGroup): Problem[] {
+export function withoutQuorum(
+  object: string,
+  {leader, members, size, peers}: RaftGroup,
+): Problem[] {
   const quorum = Math.floor(size / 2) + 1
   const online = leader ? 1 + peers.filter(({isOnline}) => isOnline).length : members.length
   if (leader && online >= quorum) return []
@@ -173,15 +232,22 @@ export const laggingMembers = ({meta}: System): Problem[] =>
   [...meta.values()].flatMap(laggingPeers).map(({name, lag}) => ({object: name, evidence: lag}))
 
 /**
- * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same servers, are only
- * reported if the stream itself has no such replica.
+ * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same
+ * servers, are only reported if the stream itself has no such replica.
  */
 export const laggingReplicas = ({streams}: System): Problem[] =>
   streams.flatMap((stream) => {
     const lagging = laggingPeers(stream)
-    if (lagging.length === 0)
-      return problemsOfStream(stream, 'lagging-replicas').filter(({object}) => object !== formatStreamTitle(stream))
-    return lagging.map(({name, lag}) => ({object: formatStreamTitle(stream), evidence: `${name} is ${lag}`}))
+    if (lagging.length === 0) {
+      return problemsOfStream(stream, 'lagging-replicas').filter(
+        ({object}) => object !== formatStreamTitle(stream),
+      )
+    }
+
+    return lagging.map(({name, lag}) => ({
+      object: formatStreamTitle(stream),
+      evidence: `${name} is ${lag}`,
+    }))
   })
 
 export const waitingRequests = (system: System): Problem[] =>
@@ -189,19 +255,27 @@ export const waitingRequests = (system: System): Problem[] =>
     return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
   })
 
-/** Finds directories that two servers use, and those of servers that were removed from JetStream. */
+/**
+ * Finds directories that two servers use, and those of servers that were removed from JetStream.
+ */
 export function wrongFolders({servers, routes, meta}: System): Problem[] {
   const remotes = [...routes.values()].flatMap((byId) => [...byId])
   const addresses = new Map(remotes.map(([id, {address}]) => [id, address]))
   return servers.flatMap(({name: object, id, jetstream}, i) => {
     if (!jetstream) return []
+
     const {folder, domain} = jetstream
     const address = addresses.get(id)
     const other = servers
       .slice(0, i)
-      .find((earlier) => address && earlier.jetstream?.folder === folder && addresses.get(earlier.id) === address)
+      .find(
+        (earlier) =>
+          address && earlier.jetstream?.folder === folder && addresses.get(earlier.id) === address,
+      )
+
     const group = jetstream.meta && meta.get(domain)
-    const isRemoved = group?.leader && group.leader !== object && !group.peers.some((peer) => peer.name === object)
+    const isRemoved =
+      group?.leader && group.leader !== object && !group.peers.some((peer) => peer.name === object)
     const evidence = [
       ...(other ? [`${other.name} stores in ${folder} on ${address} too`] : []),
       ...(isRemoved ? [`it was removed from JetStream, but still has its data in ${folder}`] : []),

@@ -15,19 +15,33 @@ export const space = (used: number | bigint, limit: number | bigint): Space => (
 })
 
 /** Whether usage has reached this share of its limit, from 0 to 1. */
-export const isNear = ({used, limit}: Space, share: number): boolean => limit > 0 && used >= limit * share
+export const isNear = ({used, limit}: Space, share: number): boolean =>
+  limit > 0 && used >= limit * share
 
-/** `91 MiB of 100 MiB (91%)`. @param show formats a value with its unit */
+/**
+ * `91 MiB of 100 MiB (91%)`.
+ *
+ * @param show formats a value with its unit
+ */
 export const describeSpace = ({used, limit}: Space, show: (value: number) => string): string =>
   `${show(used)} of ${show(limit)} (${Math.floor((used / limit) * 100)}%)`
 
-/** A certificate of a server: the connections that use it, and its expiry in milliseconds since the epoch. */
+/**
+ * A certificate of a server: the connections that use it, and its expiry in milliseconds since the
+ * epoch.
+ */
 type Certificate = {use: string; expires: number}
 
 /** Servers before 2.11 do not report their certificates. */
 function certificatesOf(data: Json): Certificate[] {
   const {cluster, gateway, leaf, mqtt, websocket} = data
-  const listeners = {clients: data, routes: cluster, gateways: gateway, 'leaf nodes': leaf, 'MQTT clients': mqtt}
+  const listeners = {
+    clients: data,
+    routes: cluster,
+    gateways: gateway,
+    'leaf nodes': leaf,
+    'MQTT clients': mqtt,
+  }
   return Object.entries({...listeners, websockets: websocket}).flatMap(([use, listener]) => {
     const {tls_cert_not_after: end} = conform(listener, {tls_cert_not_after: ''})
     return end ? [{use, expires: Date.parse(end)}] : []
@@ -128,8 +142,10 @@ export function readVariables({server, data, rtt}: Answer): ServerFacts {
   const {config, stats, meta} = jetstream
   const cores = variables.gomaxprocs || variables.cores || 1
   const port = variables.http_port || variables.https_port
+
   // The server read its clock between our question and its answer.
-  const [time, now] = [Date.parse(server.time), Date.now()]
+  const time = Date.parse(server.time)
+  const now = Date.now()
   return {
     name: server.name,
     id: server.id,
@@ -144,12 +160,15 @@ export function readVariables({server, data, rtt}: Answer): ServerFacts {
     connections: {used: variables.connections, limit: variables.max_connections},
     subscriptions: variables.subscriptions,
     slowConsumers: variables.slow_consumers,
-    uptime: Math.max(0, Date.parse(variables.now || server.time) - Date.parse(variables.start)) || 0,
+    uptime:
+      Math.max(0, Date.parse(variables.now || server.time) - Date.parse(variables.start)) || 0,
     openMonitoring: port && ['0.0.0.0', '::', ''].includes(host) ? `${host}:${port}` : undefined,
     authRequired: variables.auth_required,
     tlsRequired: variables.tls_required,
     certificates: certificatesOf(data),
-    gateways: variables.gateway.gateways.map(({name}) => name).filter((name) => name !== server.cluster),
+    gateways: variables.gateway.gateways
+      .map(({name}) => name)
+      .filter((name) => name !== server.cluster),
     jetstream: server.jetstream
       ? {
           domain: server.domain,

@@ -38,7 +38,8 @@ export const merged = (verdicts: readonly CheckVerdict[]): CheckVerdict => ({
 })
 
 /** Whether a value has reached its limit, if it has one. */
-export const isOver = (value: Integer, limit: Integer | undefined): boolean => Boolean(limit) && value >= limit!
+export const isOver = (value: Integer, limit: Integer | undefined): boolean =>
+  Boolean(limit) && value >= limit!
 
 /** Whether low values raise the alert. */
 export const isInverted = ({warn, critical, isLow}: CheckLimits): boolean =>
@@ -49,7 +50,8 @@ export function judge(value: Integer, limits: CheckLimits): Level | undefined {
   const {warn, critical} = limits
   if (!warn && !critical) return undefined
   const isLow = isInverted(limits)
-  const isBad = (limit: Integer | undefined) => (isLow ? Boolean(limit) && value <= limit! : isOver(value, limit))
+  const isBad = (limit: Integer | undefined) =>
+    isLow ? Boolean(limit) && value <= limit! : isOver(value, limit)
   if (isBad(critical)) return 'critical'
   return isBad(warn) ? 'warning' : 'ok'
 }
@@ -60,12 +62,23 @@ export function compare(value: Integer, limits: CheckLimits, text: string): Chec
   return level ? [{level, text}] : []
 }
 
-export const demand = (isMet: boolean, text: string): CheckStatus => ({level: isMet ? 'ok' : 'critical', text})
+export const demand = (isMet: boolean, text: string): CheckStatus => ({
+  level: isMet ? 'ok' : 'critical',
+  text,
+})
 
 /** The status of a number that should be within limits; 0 is no limit. */
-export function expectCount(count: number, noun: string, min: Integer = 0, max: Integer = 0): CheckStatus {
+export function expectCount(
+  count: number,
+  noun: string,
+  min: Integer = 0,
+  max: Integer = 0,
+): CheckStatus {
   const isMet = count >= min && (!max || count <= max)
-  const limits = [...(min ? [`at least ${number(min)}`] : []), ...(max ? [`at most ${number(max)}`] : [])]
+  const limits = [
+    ...(min ? [`at least ${number(min)}`] : []),
+    ...(max ? [`at most ${number(max)}`] : []),
+  ]
   const wanted = min === max ? ` of expected ${number(min)}` : `, expected ${limits.join(' and ')}`
   return demand(isMet, `${counted(count, noun)}${isMet ? '' : wanted}`)
 }
@@ -75,7 +88,9 @@ const MAX_NAMES = 5
 /** The first five names, and the number of others. */
 export function shortList(names: readonly string[]): string {
   const more = names.length - MAX_NAMES
-  return [...names.slice(0, MAX_NAMES), ...(more > 0 ? [`and ${number(more)} more`] : [])].join(', ')
+  return [...names.slice(0, MAX_NAMES), ...(more > 0 ? [`and ${number(more)} more`] : [])].join(
+    ', ',
+  )
 }
 
 /** The state of a replica, mirror or source, compared with its leader or origin. */
@@ -84,25 +99,43 @@ export type Follower = {
   lag: Integer
   /** Milliseconds since it was last seen; Infinity for never. */
   silence: number
-  /** Whether a replica is not current. `lag` can be 0 nevertheless, because the lag of a lost replica is unknown. */
+  /**
+   * Whether a replica is not current. `lag` can be 0 nevertheless, because the lag of a lost
+   * replica is unknown.
+   */
   isOutdated: boolean
 }
 
 /**
- * Reads the state of a replica or source. Servers report the time since it was last seen in nanoseconds, and "never" as
- * -1, as the maximum duration of Go, or as 0 for a replica that is not current.
+ * Reads the state of a replica or source. Servers report the time since it was last seen in
+ * nanoseconds, and "never" as -1, as the maximum duration of Go, or as 0 for a replica that is not
+ * current.
  */
 export function readFollower({name, lag, active, current}: PeerInfo | SourceState): Follower {
   const silence = readInteger(active)
   const isOutdated = current === false
   const isUnheard = silence < 0 || silence > 1e17 || (isOutdated && silence === 0)
-  return {name, lag: readInteger(lag), silence: isUnheard ? Infinity : Number(silence) / 1e6, isOutdated}
+  return {
+    name,
+    lag: readInteger(lag),
+    silence: isUnheard ? Infinity : Number(silence) / 1e6,
+    isOutdated,
+  }
 }
 
-/** Compares followers with limits. @param noun for the texts, such as `replica` */
-export function checkFollowers(noun: string, followers: Follower[], limits: {lag?: Integer; silence?: number}) {
+/**
+ * Compares followers with limits.
+ *
+ * @param noun for the texts, such as `replica`
+ */
+export function checkFollowers(
+  noun: string,
+  followers: Follower[],
+  limits: {lag?: Integer; silence?: number},
+) {
   const lagged = followers.filter(({lag}) => isOver(lag, limits.lag))
   const inactive = followers.filter(({silence}) => isOver(silence, limits.silence))
+
   const isAllWell = !followers.some(({isOutdated}) => isOutdated)
   const describe = (
     wrong: Follower[],
@@ -110,11 +143,16 @@ export function checkFollowers(noun: string, followers: Follower[], limits: {lag
     good: string,
     show: (follower: Follower) => string,
   ): CheckStatus[] => {
-    if (wrong.length > 0) return [demand(false, `${counted(wrong.length, noun)} ${how}: ${shortList(wrong.map(show))}`)]
+    if (wrong.length > 0) {
+      return [demand(false, `${counted(wrong.length, noun)} ${how}: ${shortList(wrong.map(show))}`)]
+    }
     return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
   }
+
   const statuses = [
-    ...(limits.lag ? describe(lagged, 'behind', 'current', ({name, lag}) => `${name} by ${number(lag)}`) : []),
+    ...(limits.lag
+      ? describe(lagged, 'behind', 'current', ({name, lag}) => `${name} by ${number(lag)}`)
+      : []),
     ...(limits.silence ? describe(inactive, 'not seen', 'active', showSilence) : []),
   ]
   return {statuses, lagged: lagged.length, inactive: inactive.length}
@@ -134,8 +172,16 @@ export const percentLimit = (summary: string) =>
     text === '-1' ? 0 : /^\d+(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined,
   )({summary: `${summary} (${NONE})`})
 
-/** The flags `NAME-warn` and `NAME-critical`. @param when completes `Warn …` and `Critical …` */
-export const alertFlags = <Name extends string, F>(name: Name, flag: (summary: string) => F, when: string) =>
+/**
+ * The flags `NAME-warn` and `NAME-critical`.
+ *
+ * @param when completes `Warn …` and `Critical …`
+ */
+export const alertFlags = <Name extends string, F>(
+  name: Name,
+  flag: (summary: string) => F,
+  when: string,
+) =>
   ({[`${name}-warn`]: flag(`Warn ${when}`), [`${name}-critical`]: flag(`Critical ${when}`)}) as {
     [flag in `${Name}-warn` | `${Name}-critical`]: F
   }
@@ -159,10 +205,14 @@ export function readLimits<W extends string, C extends string>(
   const given: Pair = {warn: options[warnFlag], critical: options[criticalFlag]}
   const isWrong = ({warn, critical}: Pair) =>
     isLow !== undefined && Boolean(warn && critical && (isLow ? warn < critical : warn > critical))
+
   if (isWrong(given)) {
     const order = isLow ? 'below' : 'above'
-    throw new UsageError(`--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the alert`)
+    throw new UsageError(
+      `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the alert`,
+    )
   }
+
   const {warn = defaults.warn, critical = defaults.critical} = given
   return {...(isWrong({warn, critical}) ? given : {warn, critical}), isLow}
 }

@@ -33,7 +33,10 @@ export type RaftGroup = {
 export type SystemStream = RaftGroup & {
   name: string
   account: string
-  /** The last sequence of each replica, and the time of that report, in milliseconds since the epoch. */
+  /**
+   * The last sequence of each replica, and the time of that report, in milliseconds since the
+   * epoch.
+   */
   replicas: {server: string; last: number; at: number}[]
   /** Undefined if the servers were not asked for it. */
   usage?: {subjects: number; messages: Space; bytes: Space; consumers: Space; effect?: string}
@@ -55,7 +58,10 @@ export type System = {
   faults: Fault[]
   /** For each server by its ID: the servers that it has a route to, by their IDs. */
   routes: Map<string, Map<string, {name: string; address: string}>>
-  /** For each server by its ID: the clusters that it has a gateway connection to, and the ID of the server there. */
+  /**
+   * For each server by its ID: the clusters that it has a gateway connection to, and the ID of the
+   * server there.
+   */
   gateways: Map<string, Map<string, string>>
   /** Servers that report a problem: `503 - unavailable`, and the reasons. */
   unhealthy: {server: string; status: string; reasons: string[]}[]
@@ -84,41 +90,63 @@ const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
 export async function readSystem(ask: AskServers): Promise<System> {
   const [servers, unhealthy]: [ServerFacts[], System['unhealthy']] = [[], []]
   const [routes, gateways]: [System['routes'], System['gateways']] = [new Map(), new Map()]
-  const [streams, accounts] = [new Map<string, SystemStream>(), new Map<string, System['accounts'][number]>()]
+  const streams = new Map<string, SystemStream>()
+  const accounts = new Map<string, System['accounts'][number]>()
+
   const [missing, ...others] = await allInOrder([
     ask({kind: 'VARZ'}, (answer) => servers.push(readVariables(answer))),
     ask({kind: 'ROUTEZ'}, ({server, data}) => {
       const remotes = conform(data, ROUTES).routes
-      routes.set(server.id, new Map(remotes.map(({remote_id: id, remote_name: name, ip}) => [id, {name, address: ip}])))
+      routes.set(
+        server.id,
+        new Map(remotes.map(({remote_id: id, remote_name: name, ip}) => [id, {name, address: ip}])),
+      )
     }),
     ask({kind: 'GATEWAYZ'}, ({server, data}) => {
       const remotes = Object.entries(conformEach(data.outbound_gateways, {connection: {name: ''}}))
-      gateways.set(server.id, new Map(remotes.map(([cluster, {connection}]) => [cluster, connection.name])))
+      gateways.set(
+        server.id,
+        new Map(remotes.map(([cluster, {connection}]) => [cluster, connection.name])),
+      )
     }),
     ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
       const {status, status_code: code, error, errors} = conform(data, HEALTH)
       const reasons = [error, ...errors.map((item) => item.error)].filter(Boolean)
-      if (status !== 'ok')
-        unhealthy.push({server: server.name, status: `${code ? `${code} - ` : ''}${status}`, reasons})
-    }),
-    ask({kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}}, ({server, data}) => {
-      for (const {id, stream_detail: details, ...own} of conform(data.account_details, ACCOUNTS)) {
-        const name = own.name || id
-        const storage = space(own.storage, own.reserved_storage)
-        const memory = space(own.memory, own.reserved_memory)
-        const account = entry(accounts, [server.domain, name], () => ({name, storage, memory}))
-        // Each server reports the usage on all servers together. Some may not have the latest figures.
-        account.storage.used = Math.max(account.storage.used, storage.used)
-        account.memory.used = Math.max(account.memory.used, memory.used)
-        for (const detail of details) {
-          const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
-          const stream = entry(streams, key, () => emptyStream(detail.name, name))
-          addReplica(stream, server, detail)
-        }
+      if (status !== 'ok') {
+        unhealthy.push({
+          server: server.name,
+          status: `${code ? `${code} - ` : ''}${status}`,
+          reasons,
+        })
       }
     }),
+    ask(
+      {kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}},
+      ({server, data}) => {
+        for (const {id, stream_detail: details, ...own} of conform(
+          data.account_details,
+          ACCOUNTS,
+        )) {
+          const name = own.name || id
+          const storage = space(own.storage, own.reserved_storage)
+          const memory = space(own.memory, own.reserved_memory)
+          const account = entry(accounts, [server.domain, name], () => ({name, storage, memory}))
+
+          // Each server reports the usage on all servers together. Some may not have the latest
+          // figures.
+          account.storage.used = Math.max(account.storage.used, storage.used)
+          account.memory.used = Math.max(account.memory.used, memory.used)
+          for (const detail of details) {
+            const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
+            const stream = entry(streams, key, () => emptyStream(detail.name, name))
+            addReplica(stream, server, detail)
+          }
+        }
+      },
+    ),
   ])
   servers.sort((a, b) => (a.name < b.name ? -1 : 1))
+
   const meta = new Map<string, RaftGroup>()
   for (const {name, jetstream} of servers) {
     if (!jetstream?.meta) continue
@@ -126,11 +154,16 @@ export async function readSystem(ask: AskServers): Promise<System> {
     addMember(group, name, jetstream.meta)
     meta.set(jetstream.domain, group)
   }
+
   // A leader notices later than we do that a server is unavailable.
   const answered = new Set(servers.map(({name}) => name))
-  for (const {leader, peers} of [...meta.values(), ...streams.values()])
-    for (const peer of peers)
-      peer.isOnline = (peer.isOnline || !leader) && (missing.length === 0 || answered.has(peer.name))
+  for (const {leader, peers} of [...meta.values(), ...streams.values()]) {
+    for (const peer of peers) {
+      peer.isOnline =
+        (peer.isOnline || !leader) && (missing.length === 0 || answered.has(peer.name))
+    }
+  }
+
   for (const stream of streams.values()) stream.problems = problemsOf(stream)
   const faults = [missing, ...others].flat()
   return {
@@ -155,15 +188,24 @@ function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
 const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})
 
 /** Only the leader of a group knows the state of the other members. */
-function addMember(group: RaftGroup, name: string, {leader, cluster_size, replicas}: typeof GROUP): void {
+function addMember(
+  group: RaftGroup,
+  name: string,
+  {leader, cluster_size, replicas}: typeof GROUP,
+): void {
   group.members.push({name, leader})
   if (leader === name) group.leader = name
   else if (group.leader) return
+
   // Without a leader, each member lists itself as well.
   group.size = cluster_size || new Set([name, ...replicas.map((peer) => peer.name)]).size
   group.peers = replicas.map((peer) => {
     const follower = readFollower(peer)
-    return {...follower, lag: peer.current ? 0 : follower.lag, isOnline: !peer.offline && follower.silence < SILENT_MS}
+    return {
+      ...follower,
+      lag: peer.current ? 0 : follower.lag,
+      isOnline: !peer.offline && follower.silence < SILENT_MS,
+    }
   })
 }
 
@@ -179,13 +221,19 @@ const emptyStream = (name: string, account: string): SystemStream => ({
 })
 
 /** Outside a cluster, a server leads all its groups. */
-const leads = ({name}: ServerInfo, group: typeof MEMBERSHIP) => group.name === '' || group.leader === name
+const leads = ({name}: ServerInfo, group: typeof MEMBERSHIP) =>
+  group.name === '' || group.leader === name
 
 function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STREAM): void {
   const {cluster, state, consumer_detail: consumers} = detail
   const isLeader = leads(server, cluster)
   addMember(stream, server.name, isLeader ? {...cluster, leader: server.name} : cluster)
-  stream.replicas.push({server: server.name, last: Number(state.last_seq), at: Date.parse(server.time)})
+  stream.replicas.push({
+    server: server.name,
+    last: Number(state.last_seq),
+    at: Date.parse(server.time),
+  })
+
   if (isLeader && isObject((detail as Json).config)) {
     const info = readStreamInfo({...detail, ts: server.time})
     const {config, state} = info
@@ -199,12 +247,15 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
     }
     stream.alerts = alertsIn(formatStreamTitle(stream), monitorStream(info).statuses)
   }
+
   for (const consumer of consumers) {
     const {name, cluster} = consumer
     const info = readConsumer({ts: server.time, ...consumer})
     if (leads(server, cluster)) {
       stream.consumers.set(name, info)
-      stream.consumerAlerts.push(...alertsIn(consumerTitle(stream, name), monitorConsumer(info).statuses))
+      stream.consumerAlerts.push(
+        ...alertsIn(consumerTitle(stream, name), monitorConsumer(info).statuses),
+      )
     } else if (!cluster.leader && !stream.consumers.has(name)) {
       // Of a consumer without a leader, only the name and the cluster are certain.
       stream.consumers.set(name, readConsumer({stream_name: stream.name, name, cluster}))
@@ -212,16 +263,23 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
   }
 }
 
-export const formatStreamTitle = ({name, account}: SystemStream): string => `${name} in account ${account}`
+export const formatStreamTitle = ({name, account}: SystemStream): string =>
+  `${name} in account ${account}`
 
 export const consumerTitle = (stream: SystemStream, consumer: string): string =>
   `${consumer} of ${formatStreamTitle(stream)}`
 
-/** Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages. */
+/**
+ * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
+ */
 const problemsOf = ({name, info, consumers}: SystemStream): StreamProblem[] =>
-  info && !name.startsWith('$') ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT) : []
+  info && !name.startsWith('$')
+    ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
+    : []
 
 const alertsIn = (object: string, statuses: CheckStatus[]): Problem[] =>
   statuses.flatMap(({level, text}) =>
-    level === 'ok' ? [] : [{object, evidence: text, severity: level === 'critical' ? level : 'warning'}],
+    level === 'ok'
+      ? []
+      : [{object, evidence: text, severity: level === 'critical' ? level : 'warning'}],
   )

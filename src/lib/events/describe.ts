@@ -35,7 +35,8 @@ export const CLIENT = {
 }
 
 /** The account of a client. With JWTs, `acc` is its key and `name_tag` its name. */
-export const getAccountName = ({name_tag, acc}: {name_tag: string; acc: string}): string => name_tag || acc
+export const getAccountName = ({name_tag, acc}: {name_tag: string; acc: string}): string =>
+  name_tag || acc
 
 export function clientFacts(client: typeof CLIENT): EventFacts {
   const {id, user, name, lang, ver, host, kind, client_type} = client

@@ -24,7 +24,9 @@ import {JETSTREAM_KINDS} from './jetstream-kinds.ts'
 import {BY_SUBJECT, SERVER_KINDS} from './server-kinds.ts'
 
 /** How each kind of event is described, by its `type`. */
-export const KINDS: ReadonlyMap<string, Describe> = new Map(Object.entries({...JETSTREAM_KINDS, ...SERVER_KINDS}))
+export const KINDS: ReadonlyMap<string, Describe> = new Map(
+  Object.entries({...JETSTREAM_KINDS, ...SERVER_KINDS}),
+)
 
 const HEAD = {type: '', id: '', timestamp: '', time: ''}
 
@@ -49,8 +51,11 @@ export type Event = {
 export function readEvent(subject: string, text: string, received: number): Event {
   const value = tryJson(text)
   const {type, id, timestamp, time} = conform(value, HEAD)
-  const end = subject.startsWith('$SYS.SERVER.') && Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
+  const end =
+    subject.startsWith('$SYS.SERVER.') &&
+    Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
   const describe = isObject(value) ? (end ? BY_SUBJECT[end] : KINDS.get(type)) : undefined
+
   return {
     subject,
     text,
@@ -65,7 +70,10 @@ export function readEvent(subject: string, text: string, received: number): Even
   }
 }
 
-/** Selects events by the flags of `nats events`. Events without an account or a known severity are included. */
+/**
+ * Selects events by the flags of `nats events`. Events without an account or a known severity are
+ * included.
+ */
 type Selection = {account?: string; about?: string; severity?: EventSeverity; filter?: RegExp}
 
 function isWanted(event: Event, {account, about, severity, filter}: Selection): boolean {
@@ -77,9 +85,20 @@ function isWanted(event: Event, {account, about, severity, filter}: Selection): 
   return !own || SEVERITIES.indexOf(own) >= SEVERITIES.indexOf(severity)
 }
 
-/** The names and keys of accounts in an event; none for an event about all accounts or the account of the user. */
+/**
+ * The names and keys of accounts in an event; none for an event about all accounts or the account
+ * of the user.
+ */
 function accountsIn({value}: Event): string[] {
-  const model = {account: '', acc: '', name_tag: '', client: CLIENT, requestor: CLIENT, responder: CLIENT}
+  const model = {
+    account: '',
+    acc: '',
+    name_tag: '',
+    client: CLIENT,
+    requestor: CLIENT,
+    responder: CLIENT,
+  }
+
   const {account, client, requestor, responder, ...own} = conform(value, model)
   const all = [own, client, requestor, responder].flatMap((one) => [one.acc, getAccountName(one)])
   return [account, ...all].filter(Boolean)
@@ -94,13 +113,21 @@ function isAbout({value}: Event, name: string): boolean {
 export type EventWriter = Recipient & Receiver & {end(): Promise<void>}
 
 /** Creates a recipient that writes events from a subscription or a stream. */
-export async function eventWriter(output: OutputStream, view: Selection & Form): Promise<EventWriter> {
+export async function eventWriter(
+  output: OutputStream,
+  view: Selection & Form,
+): Promise<EventWriter> {
   const isColored = hasColor(1)
   const render = rendererOf(view, isColored ? await styles() : undefined)
   return {
     message(frame: Frame, details: Numbered | Delivered) {
-      const event = readEvent(frame.subject, frame.body.toString(), 'time' in details ? details.time : Date.now())
+      const event = readEvent(
+        frame.subject,
+        frame.body.toString(),
+        'time' in details ? details.time : Date.now(),
+      )
       if (!isWanted(event, view)) return
+
       const text = styled`${render(event)}\n`
       if (isColored) write(text)
       else output.writeText(text.toString())
@@ -144,7 +171,10 @@ function renderLine(event: Event, emphasize: Emphasize): Text {
 function renderBlock(event: Event, emphasize: Emphasize): Text {
   const {title, severity, facts, parts = {}} = event.description ?? describeUnknown(event)
   const sections = Object.entries(parts).map(([title, part]) => ({title, rows: rowsOf(part)}))
-  const headline = emphasize(`[${timeOf(event.time)}] ${event.id && `[${event.id}] `}${title}`, severity)
+  const headline = emphasize(
+    `[${timeOf(event.time)}] ${event.id && `[${event.id}] `}${title}`,
+    severity,
+  )
   return styled`${headline}${renderRecord('', [{rows: rowsOf(facts)}, ...sections])}\n`
 }
 
@@ -153,7 +183,13 @@ function describeUnknown({type, subject, text}: Event): EventDescription {
   const words = type.slice(type.lastIndexOf('.') + 1).split('_')
   const name = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join(' ')
   const facts = {Subject: subject, Body: text}
-  return {severity: 'info', label: name || subject, line: text, title: name || 'Unknown Event', facts}
+  return {
+    severity: 'info',
+    label: name || subject,
+    line: text,
+    title: name || 'Unknown Event',
+    facts,
+  }
 }
 
 const rowsOf = (facts: EventFacts): Section['rows'] =>
@@ -165,7 +201,9 @@ const timeOf = (time: Date): string =>
 
 const SCHEMAS = 'https://raw.githubusercontent.com/nats-io/jsm.go/master/schemas'
 
-/** Converts an event to CloudEvents 1.0 (https://github.com/cloudevents/spec), like the Go client. */
+/**
+ * Converts an event to CloudEvents 1.0 (https://github.com/cloudevents/spec), like the Go client.
+ */
 function toCloudEvent({type, id, timestamp, time, text, value}: Event) {
   // io.nats.server.advisory.v1.client_connect
   const [, , source = '', kind = ''] = type.split('.')
@@ -175,7 +213,9 @@ function toCloudEvent({type, id, timestamp, time, text, value}: Event) {
     time: timestamp || time.toISOString(),
     id: id || randomUUID(),
     source: isKnown ? `urn:nats:${source}` : 'urn:nats',
-    ...(isKnown ? {dataschema: `${SCHEMAS}/${type.slice('io.nats.'.length).replaceAll('.', '/')}.json`} : {}),
+    ...(isKnown
+      ? {dataschema: `${SCHEMAS}/${type.slice('io.nats.'.length).replaceAll('.', '/')}.json`}
+      : {}),
     specversion: '1.0',
     subject: kind || 'event',
     data: value === undefined ? text : value,

@@ -35,7 +35,8 @@ export async function listen(
       warn(`${describeError(error).message}: these events are missing`)
       return true
     },
-    missed: (milliseconds: number) => warn(`The events of the last ${duration(milliseconds)} are missing`),
+    missed: (milliseconds: number) =>
+      warn(`The events of the last ${duration(milliseconds)} are missing`),
   }
   await new Reception({subjects, ignore: [], count: 0}, writer, hooks).run(nc, interrupt)
 }
@@ -43,8 +44,9 @@ export async function listen(
 /** Only the system account receives server events, unless another one imports them. */
 async function warnOutsiders(nc: NatsConnection, warn: (text: string) => void): Promise<void> {
   await nc.request('$SYS.REQ.SERVER.PING').catch((error) => {
-    if (error.cause?.name === 'NoResponders')
+    if (error.cause?.name === 'NoResponders') {
       warn('Server events require the system account; --js-advisory shows JetStream events')
+    }
   })
 }
 
@@ -71,7 +73,9 @@ export async function readStored(
   const time = since === undefined ? undefined : Date.now() - since
   const start = time === undefined ? {sequence: 1} : {time}
   const end = ends ? (await currentEnd(api, stream, warn)).end : undefined
-  notice(`Listening for Events in stream ${stream}${time === undefined ? '' : ` since ${dateTime(new Date(time))}`}`)
+  notice(
+    `Listening for Events in stream ${stream}${time === undefined ? '' : ` since ${dateTime(new Date(time))}`}`,
+  )
   await readSlice(api, {stream, subjects: [], start, end}, writer, {warn, interrupt})
   await writer.end()
 }
@@ -88,7 +92,9 @@ const SERVER_EVENTS: Source[] = [
   ['OCSP events', '$SYS.SERVER.*.OCSP.PEER.>'],
 ]
 
-type SourceFlags = {[flag in 'all' | 'js-advisory' | 'js-metric' | 'srv-advisory']?: boolean} & {subjects?: string[]}
+type SourceFlags = {[flag in 'all' | 'js-advisory' | 'js-metric' | 'srv-advisory']?: boolean} & {
+  subjects?: string[]
+}
 
 /**
  * Returns the selected subjects, except those that another one covers.
@@ -102,6 +108,8 @@ export function selectSources(flags: SourceFlags, prefix = '$JS.EVENT'): Source[
   if (flags.all || (flags['srv-advisory'] ?? true)) chosen.push(...SERVER_EVENTS)
   for (const subject of flags.subjects ?? []) chosen.push(['events', subject])
   const isCovered = ([, subject]: Source, i: number) =>
-    chosen.some(([, other], j) => i !== j && covers(other, subject) && (j < i || !covers(subject, other)))
+    chosen.some(
+      ([, other], j) => i !== j && covers(other, subject) && (j < i || !covers(subject, other)),
+    )
   return chosen.filter((source, i) => !isCovered(source, i))
 }

@@ -1,7 +1,14 @@
 import type {Integer} from '../base/integers.ts'
 import {bytes, counted, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
-import {CLIENT, clientFacts, type Describe, type EventDescription, type EventFacts, getAccountName} from './describe.ts'
+import {
+  CLIENT,
+  clientFacts,
+  type Describe,
+  type EventDescription,
+  type EventFacts,
+  getAccountName,
+} from './describe.ts'
 
 const SERVER = {name: '', id: '', cluster: '', ver: ''}
 const TRAFFIC = {msgs: 0 as Integer, bytes: 0 as Integer}
@@ -39,7 +46,8 @@ function nameClient(client: typeof CLIENT): string {
   return `${leafnode}${user && `user: ${user} `}cid: ${id} in account ${getAccountName(client)}`
 }
 
-const traffic = ({msgs, bytes: size}: typeof TRAFFIC) => `${counted(msgs, 'message')} (${bytes(size)})`
+const traffic = ({msgs, bytes: size}: typeof TRAFFIC) =>
+  `${counted(msgs, 'message')} (${bytes(size)})`
 
 const disconnection = (label: string, title: string) =>
   described(EVENT, ({server, client, reason, sent, received}) => ({
@@ -65,7 +73,12 @@ const ofCertificate = (label: string, title: string) =>
     label,
     line: `${peer.subject} at ${server.name}: ${reason}`,
     title,
-    facts: {Reason: reason, Server: server.name, 'Connection Kind': kind, 'Invalid Link': link.subject},
+    facts: {
+      Reason: reason,
+      Server: server.name,
+      'Connection Kind': kind,
+      'Invalid Link': link.subject,
+    },
     parts: {Certificate: {Subject: peer.subject, Issuer: peer.issuer}},
   }))
 
@@ -124,7 +137,10 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
     facts: {Server: server.name},
     parts: {Client: clientFacts(client)},
   })),
-  'io.nats.server.advisory.v1.client_disconnect': disconnection('Disconnection', 'Client Disconnection'),
+  'io.nats.server.advisory.v1.client_disconnect': disconnection(
+    'Disconnection',
+    'Client Disconnection',
+  ),
   'io.nats.server.advisory.v1.account_connections': described(EVENT, (event) => {
     const {server, acc, name, conns, leafnodes, slow_consumers} = event
     return {
@@ -141,13 +157,24 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
       },
     }
   }),
-  'io.nats.server.advisory.v1.ocsp_peer_reject': ofCertificate('OCSP Reject', 'Certificate Rejected by OCSP'),
-  'io.nats.server.advisory.v1.ocsp_peer_link_invalid': ofCertificate('OCSP Invalid', 'Certificate Invalid by OCSP'),
+  'io.nats.server.advisory.v1.ocsp_peer_reject': ofCertificate(
+    'OCSP Reject',
+    'Certificate Rejected by OCSP',
+  ),
+  'io.nats.server.advisory.v1.ocsp_peer_link_invalid': ofCertificate(
+    'OCSP Invalid',
+    'Certificate Invalid by OCSP',
+  ),
   'io.nats.server.metric.v1.service_latency': described(LATENCY, (event) => {
     const {status, description, requestor, responder, service, system, total} = event
     const problem = status >= 400 ? `${status} ${description}`.trim() : ''
     const name = responder.name || responder.user
-    const times = {'Total Time': span(total), 'Service Time': span(service), 'NATS Time': span(system)}
+    const times = {
+      'Total Time': span(total),
+      'Service Time': span(service),
+      'NATS Time': span(system),
+    }
+
     return {
       severity: problem ? 'warning' : 'info',
       label: 'Service Latency',
@@ -161,7 +188,8 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
   'io.nats.micro.v1.info_response': ofService('Service Info', ({subject}) => subject),
   'io.nats.micro.v1.stats_response': ofService(
     'Service Stats',
-    ({name, num_requests, num_errors}) => `${name} ${counted(num_requests, 'request')}, ${number(num_errors)} failed`,
+    ({name, num_requests, num_errors}) =>
+      `${name} ${counted(num_requests, 'request')}, ${number(num_errors)} failed`,
     '; ',
   ),
 }

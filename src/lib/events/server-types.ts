@@ -2,7 +2,8 @@ import type {Integer} from '../base/integers.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {StreamState} from '../jetstream/streams.ts'
 
-// Events of servers, JetStream and services in their wire format. The name of each type is the end of its `type`.
+// Events of servers, JetStream and services in their wire format. The name of each type is the end
+// of its `type`.
 
 /** RFC 3339 */
 export type Time = string
@@ -75,7 +76,9 @@ export type Client = {
   nkey?: string
 }
 
-type ServerAdvisory<Name extends string> = EventType<`io.nats.server.advisory.v1.${Name}`> & {server: Server}
+type ServerAdvisory<Name extends string> = EventType<`io.nats.server.advisory.v1.${Name}`> & {
+  server: Server
+}
 
 /** A client or a leaf node has connected. */
 export type ClientConnect = ServerAdvisory<'client_connect'> & {client: Client}
@@ -172,9 +175,14 @@ type EndpointStats = Endpoint & {
 }
 
 /** Statistics of an instance since its start. */
-export type StatsResponse = Instance<'stats_response'> & {started: Time; endpoints: EndpointStats[] | null}
+export type StatsResponse = Instance<'stats_response'> & {
+  started: Time
+  endpoints: EndpointStats[] | null
+}
 
-type Advisory<Name extends string> = EventType<`io.nats.jetstream.advisory.v1.${Name}`> & {domain?: string}
+type Advisory<Name extends string> = EventType<`io.nats.jetstream.advisory.v1.${Name}`> & {
+  domain?: string
+}
 type OfStream<Name extends string> = Advisory<Name> & {
   stream: string
   /** Only in the system account */
@@ -198,7 +206,10 @@ export type ApiAudit = Advisory<'api_audit'> & {
 export type ApiLimitReached = Advisory<'api_limit_reached'> & {server: string; dropped: Integer}
 
 /** A stream was created, changed or deleted. */
-export type StreamAction = OfStream<'stream_action'> & {action: 'create' | 'modify' | 'delete'; template?: string}
+export type StreamAction = OfStream<'stream_action'> & {
+  action: 'create' | 'modify' | 'delete'
+  template?: string
+}
 
 /** A consumer was created or deleted. */
 export type ConsumerAction = OfConsumer<'consumer_action'> & {action: 'create' | 'delete'}
@@ -207,7 +218,10 @@ export type ConsumerAction = OfConsumer<'consumer_action'> & {action: 'create' |
 export type ConsumerPause = OfConsumer<'consumer_pause'> & {paused: boolean; pause_until?: Time}
 
 /** A priority group was pinned to a client, which receives all its messages. */
-export type ConsumerGroupPinned = OfConsumer<'consumer_group_pinned'> & {group: string; pinned_id: string}
+export type ConsumerGroupPinned = OfConsumer<'consumer_group_pinned'> & {
+  group: string
+  pinned_id: string
+}
 
 /** A priority group is no longer pinned to a client. */
 export type ConsumerGroupUnpinned = OfConsumer<'consumer_group_unpinned'> & {
@@ -239,13 +253,22 @@ export type ConsumerAck = EventType<'io.nats.jetstream.metric.v1.consumer_ack'> 
 export type SnapshotCreate = OfStream<'snapshot_create'> & {state: StreamState; client?: Client}
 
 /** A backup of a stream has ended. */
-export type SnapshotComplete = OfStream<'snapshot_complete'> & {start: Time; end: Time; client?: Client}
+export type SnapshotComplete = OfStream<'snapshot_complete'> & {
+  start: Time
+  end: Time
+  client?: Client
+}
 
 /** A stream is being restored. */
 export type RestoreCreate = OfStream<'restore_create'> & {client?: Client}
 
 /** A stream was restored. */
-export type RestoreComplete = OfStream<'restore_complete'> & {start: Time; end: Time; bytes: Integer; client?: Client}
+export type RestoreComplete = OfStream<'restore_complete'> & {
+  start: Time
+  end: Time
+  bytes: Integer
+  client?: Client
+}
 
 /** A batch of messages was abandoned; none of them is stored. */
 export type StreamBatchAbandoned = OfStream<'stream_batch_abandoned'> & {
@@ -267,7 +290,8 @@ export type DomainLeaderElected = Advisory<'domain_leader_elected'> &
 export type StreamLeaderElected = OfStream<'stream_leader_elected'> & Replicas & {leader: string}
 
 /** A consumer has a new leader. */
-export type ConsumerLeaderElected = OfConsumer<'consumer_leader_elected'> & Replicas & {leader: string}
+export type ConsumerLeaderElected = OfConsumer<'consumer_leader_elected'> &
+  Replicas & {leader: string}
 
 /** Most replicas of a stream are offline: no messages can be stored. */
 export type StreamQuorumLost = OfStream<'stream_quorum_lost'> & Replicas
@@ -284,9 +308,16 @@ export type ServerOutOfSpace = Advisory<'server_out_of_space'> & {
 }
 
 /** A server was removed from the meta group. */
-export type ServerRemoved = Advisory<'server_removed'> & {server: string; server_id: string; cluster: string}
+export type ServerRemoved = Advisory<'server_removed'> & {
+  server: string
+  server_id: string
+  cluster: string
+}
 
-/** An administrator changed the quorum of a meta group that had lost too many servers to elect a leader. */
+/**
+ * An administrator changed the quorum of a meta group that had lost too many servers to elect a
+ * leader.
+ */
 export type MetaRescue = Advisory<'meta_rescue'> & {
   /** Name of the server that carried out the request */
   server: string

@@ -5,7 +5,10 @@ import {type Tree, usesName} from './parse.ts'
 import {findSimilar, suggest} from './suggest.ts'
 import {findNumber, isNil, listEntries, listKeys, readField, toText, unwrap} from './values.ts'
 
-/** What an expression assumes about a value, and only the data can confirm. A typing error is never confirmed. */
+/**
+ * What an expression assumes about a value, and only the data can confirm. A typing error is never
+ * confirmed.
+ */
 export type Assumption = {
   /** The value; undefined for the scope itself. */
   tree: Tree | undefined
@@ -18,8 +21,8 @@ export type Assumption = {
 
 export type Claim =
   /**
-   * The value has this field. `isKey`: of a map, whose keys are data. `mayBeItem`: any list will do instead, as for
-   * `list[3]` and `"a" in list`.
+   * The value has this field. `isKey`: of a map, whose keys are data. `mayBeItem`: any list will do
+   * instead, as for `list[3]` and `"a" in list`.
    */
   | {kind: 'field'; name: string; known: string[]; isKey: boolean; mayBeItem: boolean}
   /** The value is this name or number of an enum, or a list with it. */
@@ -36,11 +39,17 @@ export type Doubt = {
   key?: {hasSimilar: boolean}
 }
 
-/** Maximum number of names that are collected for a suggestion, and of the values that they are from. */
+/**
+ * Maximum number of names that are collected for a suggestion, and of the values that they are
+ * from.
+ */
 const MAX_NAMES = 200
 const MAX_SAMPLES = 100
 
-/** Looks for a value that confirms an assumption, even in parts of the expression that did not decide the result. */
+/**
+ * Looks for a value that confirms an assumption, even in parts of the expression that did not
+ * decide the result.
+ */
 class Observation {
   readonly assumption: Assumption
   readonly needsBody: boolean
@@ -71,7 +80,9 @@ class Observation {
 
   private search(scope: Scope, entry: unknown, depth: number): boolean {
     const list = this.lists[depth]
-    if (list) return listEntries(list(scope, entry)).some((inner) => this.search(scope, inner, depth + 1))
+    if (list) {
+      return listEntries(list(scope, entry)).some((inner) => this.search(scope, inner, depth + 1))
+    }
 
     const value = this.value(scope, entry)
     if (isNil(value)) return false
@@ -92,7 +103,10 @@ class Observation {
     if (assumption.kind === 'comparable') {
       if (seen.length === 0) return undefined
       const type = describeValue(assumption.values[0])
-      return {text: `${path} is compared with ${type}, but it is ${seen.join(' or ')} in every ${noun}`, at}
+      return {
+        text: `${path} is compared with ${type}, but it is ${seen.join(' or ')} in every ${noun}`,
+        at,
+      }
     }
 
     const known = [...new Set([...assumption.known, ...seen])]
@@ -113,7 +127,9 @@ class Observation {
 function confirms(value: unknown, assumption: Assumption): boolean {
   switch (assumption.kind) {
     case 'field':
-      return Array.isArray(value) ? assumption.mayBeItem : readField(value, assumption.name) !== undefined
+      return Array.isArray(value)
+        ? assumption.mayBeItem
+        : readField(value, assumption.name) !== undefined
     case 'enum':
       return [value].flat().some((one) => isEqual(one, assumption.value))
     case 'comparable':
@@ -168,12 +184,17 @@ export class Observer {
     for (const observation of this.open) {
       const {path} = observation.assumption
       const doubt = observation.describe(noun, needsData)
+
       // Everything below a missing field is missing, too.
-      const isReported = paths.some((other) => path.startsWith(other) && /^($|[.[])/.test(path.slice(other.length)))
+      const isReported = paths.some(
+        (other) => path.startsWith(other) && /^($|[.[])/.test(path.slice(other.length)),
+      )
       if (!doubt || isReported) continue
+
       doubts.push(doubt)
       paths.push(path)
     }
+
     return doubts
   }
 }

@@ -1,9 +1,26 @@
 import {toDuration} from './check-comparison.ts'
-import {type Binary, type CheckContext, type Checked, combine, fault, needKind, readConstant} from './check-context.ts'
+import {
+  type Binary,
+  type CheckContext,
+  type Checked,
+  combine,
+  fault,
+  needKind,
+  readConstant,
+} from './check-context.ts'
 import {isNumeric, parseNumber} from './numbers.ts'
 import type {Tree} from './parse.ts'
 import {parseInstant} from './times.ts'
-import {ANY, DURATION, hasFormat, hasKind, isNumberType, NUMBER, TEXT_OR_NUMBER, TIME} from './types.ts'
+import {
+  ANY,
+  DURATION,
+  hasFormat,
+  hasKind,
+  isNumberType,
+  NUMBER,
+  TEXT_OR_NUMBER,
+  TIME,
+} from './types.ts'
 
 /** @throws UsageError if the operand is never a number */
 export function checkNumber(context: CheckContext, operator: string, operand: Checked): Checked {
@@ -11,13 +28,23 @@ export function checkNumber(context: CheckContext, operator: string, operand: Ch
 
   const constant = readConstant(operand)
   const isText =
-    hasFormat(operand.type, 'time') || (typeof constant === 'string' && parseNumber(constant) === undefined)
+    hasFormat(operand.type, 'time') ||
+    (typeof constant === 'string' && parseNumber(constant) === undefined)
   needKind(context, operand, operator, isText ? [] : ['number', 'text'])
   return operand
 }
 
-/** Checks a calculation or a range. @throws UsageError for an operand that it never can use */
-export function checkArithmetic(context: CheckContext, tree: Binary, left: Checked, right: Checked): Checked {
+/**
+ * Checks a calculation or a range.
+ *
+ * @throws UsageError for an operand that it never can use
+ */
+export function checkArithmetic(
+  context: CheckContext,
+  tree: Binary,
+  left: Checked,
+  right: Checked,
+): Checked {
   const {operator} = tree
   const isSum = operator === '+' || operator === '-'
   const hasTime = hasFormat(left.type, 'time') || hasFormat(right.type, 'time')
@@ -29,7 +56,10 @@ export function checkArithmetic(context: CheckContext, tree: Binary, left: Check
     return combine(tree, [left, right], isKnown ? TEXT_OR_NUMBER : ANY)
   }
 
-  const operands: [Checked, Checked] = [checkNumber(context, operator, left), checkNumber(context, operator, right)]
+  const operands: [Checked, Checked] = [
+    checkNumber(context, operator, left),
+    checkNumber(context, operator, right),
+  ]
   if (operator === '..') return combine(tree, operands, {kind: 'list', item: NUMBER})
   // Numbers of a schema can be text, if they have many digits.
   if (operator === '+') return combine({...tree, operator: 'addNumbers'}, operands, NUMBER)
@@ -49,15 +79,22 @@ function checkTimeSum(context: CheckContext, tree: Binary, left: Checked, right:
   const constant = readConstant(right)
   const isTime = hasFormat(left.type, 'time')
   if (isTime && isNumeric(constant) && !hasFormat(right.type, 'duration')) {
-    throw fault(context, right.tree, `${constant} has no unit`, `write a duration, such as duration("${constant}s")`)
+    throw fault(
+      context,
+      right.tree,
+      `${constant} has no unit`,
+      `write a duration, such as duration("${constant}s")`,
+    )
   }
 
-  const isDifference = operator === '-' && (isTime || hasFormat(right.type, 'time')) && !isDuration(right)
+  const isDifference =
+    operator === '-' && (isTime || hasFormat(right.type, 'time')) && !isDuration(right)
   if (isDifference) return combine(tree, [left, right], DURATION)
 
   const start = hasFormat(left.type, 'duration') ? toDuration(context, left) : left
   const duration = toDuration(context, right).tree
-  const signed: Tree = operator === '-' ? {type: 'unary', operator, operand: duration, at} : duration
+  const signed: Tree =
+    operator === '-' ? {type: 'unary', operator, operand: duration, at} : duration
   const sum: Tree = {...tree, operator: 'addDuration', left: start.tree, right: signed}
   if (isTime) return {tree: sum, type: TIME}
   return {tree: sum, type: isNumberType(start.type) ? DURATION : ANY}

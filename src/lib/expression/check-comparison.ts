@@ -29,7 +29,11 @@ import {isNil, toText} from './values.ts'
 
 type Pair = [Checked, Checked]
 
-/** Checks the operands of `==`, and converts them to the same unit. @throws UsageError if they are never equal */
+/**
+ * Checks the operands of `==`, and converts them to the same unit.
+ *
+ * @throws UsageError if they are never equal
+ */
 export function checkEquality(context: CheckContext, left: Checked, right: Checked): Pair {
   const [a, b] = convertPair(context, left, right)
   checkConstant(context, a, b)
@@ -38,28 +42,48 @@ export function checkEquality(context: CheckContext, left: Checked, right: Check
 
   const list = [a, b].find(({type}) => isOnly(type, 'list'))
   const other = list === a ? b : a
-  const hint = list && `to look for an item, write ${formatTree(other.tree)} in ${formatTree(list.tree)}`
+  const hint =
+    list && `to look for an item, write ${formatTree(other.tree)} in ${formatTree(list.tree)}`
   throw incomparable(context, a, b, hint)
 }
 
-/** Checks the operands of `<`, and converts them to the same unit. @throws UsageError if they have no order */
-export function checkOrder(context: CheckContext, operator: string, left: Checked, right: Checked): Pair {
+/**
+ * Checks the operands of `<`, and converts them to the same unit.
+ *
+ * @throws UsageError if they have no order
+ */
+export function checkOrder(
+  context: CheckContext,
+  operator: string,
+  left: Checked,
+  right: Checked,
+): Pair {
   for (const operand of [left, right]) {
-    if (readConstant(operand) === null) throw fault(context, operand.tree, 'nothing is less or greater than nil')
+    if (readConstant(operand) === null) {
+      throw fault(context, operand.tree, 'nothing is less or greater than nil')
+    }
     needKind(context, operand, operator, ['number', 'text'])
   }
   return convertPair(context, left, right)
 }
 
-/** Where the type of a field is not known, the data shows whether it can be equal to these constants. */
-export function assumeComparable(context: CheckContext, field: Checked, constants: Checked[]): void {
+/**
+ * Where the type of a field is not known, the data shows whether it can be equal to these
+ * constants.
+ */
+export function assumeComparable(
+  context: CheckContext,
+  field: Checked,
+  constants: Checked[],
+): void {
   const values = constants.map(readConstant).filter((value) => !isNil(value))
   if (values.length === 0 || !hasKind(field.type, 'any')) return
 
   // One of the types is enough in `paid == true or paid == "true"`.
   const path = formatPath(context, field.tree)
   const earlier = context.assumptions.find(
-    (one) => one.kind === 'comparable' && one.path === path && toText(one.values) === toText(values),
+    (one) =>
+      one.kind === 'comparable' && one.path === path && toText(one.values) === toText(values),
   )
   if (earlier?.kind === 'comparable') earlier.values = earlier.values.concat(values)
   else assume(context, field.tree, {kind: 'comparable', values}, field.tree)
@@ -74,7 +98,11 @@ function convertPair(context: CheckContext, left: Checked, right: Checked): Pair
   return [convert(context, left, right), convert(context, right, left)]
 }
 
-/** Converts an operand for a comparison with the other one. @throws UsageError for a constant that does not fit */
+/**
+ * Converts an operand for a comparison with the other one.
+ *
+ * @throws UsageError for a constant that does not fit
+ */
 function convert(context: CheckContext, operand: Checked, other: Checked): Checked {
   const constant = readConstant(operand)
   if (hasFormat(other.type, 'time')) {
@@ -91,19 +119,34 @@ function convert(context: CheckContext, operand: Checked, other: Checked): Check
     return {tree: {type: 'value', value: number, at: operand.tree.at}, type: NUMBER}
   }
 
-  if (hasFormat(operand.type, 'duration') || hasFormat(other.type, 'duration')) return toDuration(context, operand)
-  if (typeof constant === 'string' && isNumberType(other.type)) throw incomparable(context, other, operand)
+  if (hasFormat(operand.type, 'duration') || hasFormat(other.type, 'duration')) {
+    return toDuration(context, operand)
+  }
+  if (typeof constant === 'string' && isNumberType(other.type)) {
+    throw incomparable(context, other, operand)
+  }
   return operand
 }
 
 function checkTime(context: CheckContext, operand: Checked, time: Checked): void {
   const constant = readConstant(operand)
-  const isTime = typeof constant !== 'string' || isPartOfTime(constant) || parseInstant(constant) !== undefined
+  const isTime =
+    typeof constant !== 'string' || isPartOfTime(constant) || parseInstant(constant) !== undefined
   if (isTime && mayBe(operand.type, 'text')) return
-  throw incomparable(context, time, operand, 'write a time such as "2026-01-31T08:15:00Z", or now() - duration("1h")')
+
+  throw incomparable(
+    context,
+    time,
+    operand,
+    'write a time such as "2026-01-31T08:15:00Z", or now() - duration("1h")',
+  )
 }
 
-/** Converts a text such as "1h" to nanoseconds. @throws UsageError for a constant that is no duration */
+/**
+ * Converts a text such as "1h" to nanoseconds.
+ *
+ * @throws UsageError for a constant that is no duration
+ */
 export function toDuration(context: CheckContext, operand: Checked): Checked {
   const {tree, type} = operand
   const constant = readConstant(operand)
@@ -113,7 +156,9 @@ export function toDuration(context: CheckContext, operand: Checked): Checked {
   }
 
   const value = parseNanoseconds(constant)
-  if (value === undefined) throw fault(context, tree, `${formatTree(tree)} is not a duration`, 'write it like "1h30m"')
+  if (value === undefined) {
+    throw fault(context, tree, `${formatTree(tree)} is not a duration`, 'write it like "1h30m"')
+  }
   return {tree: {type: 'value', value, at: tree.at}, type: DURATION}
 }
 
@@ -128,7 +173,12 @@ function checkConstant(context: CheckContext, field: Checked, constant: Checked)
   const isIncomplete = typeof value === 'string' && (isDate(value) || isPartOfTime(value))
   if (isIncomplete && hasFormat(field.type, 'time')) {
     const hint = `write ${formatTree(field.tree)} startsWith ${written}`
-    throw fault(context, constant.tree, `${describe(field)}, and ${written} is only a part of one`, hint)
+    throw fault(
+      context,
+      constant.tree,
+      `${describe(field)}, and ${written} is only a part of one`,
+      hint,
+    )
   }
 
   const kind = isNumeric(value) ? 'number' : 'boolean'
@@ -156,7 +206,12 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
 }
 
 /** Kinds that can be equal to each other. */
-const FAMILIES: ValueType['kind'][][] = [['text', 'number', 'enum'], ['boolean'], ['list'], ['map', 'object']]
+const FAMILIES: ValueType['kind'][][] = [
+  ['text', 'number', 'enum'],
+  ['boolean'],
+  ['list'],
+  ['map', 'object'],
+]
 
 function mayBeEqual(a: ValueType, b: ValueType): boolean {
   return FAMILIES.some((kinds) => mayBe(a, ...kinds) && mayBe(b, ...kinds))

@@ -19,35 +19,63 @@ export type CheckContext = {
   assumptions: Assumption[]
 }
 
-export const fault = ({source}: CheckContext, {at}: Tree, message: string, hint?: string): UsageError =>
-  faultAt(source, at, message, hint)
+export const fault = (
+  {source}: CheckContext,
+  {at}: Tree,
+  message: string,
+  hint?: string,
+): UsageError => faultAt(source, at, message, hint)
 
-/** Writes a field with the lists that it is in, because `#.sku` says less than `decoded.items[*].sku`. */
+/**
+ * Writes a field with the lists that it is in, because `#.sku` says less than
+ * `decoded.items[*].sku`.
+ */
 export const formatPath = ({lists}: CheckContext, tree: Tree): string =>
-  lists.reduceRight((inner, list) => inner.replace(/^#/, () => `${formatTree(list.tree)}[*]`), formatTree(tree))
+  lists.reduceRight(
+    (inner, list) => inner.replace(/^#/, () => `${formatTree(list.tree)}[*]`),
+    formatTree(tree),
+  )
 
 /** @param about the part that messages name */
-export function assume(context: CheckContext, tree: Tree | undefined, claim: Claim, about: Tree): void {
+export function assume(
+  context: CheckContext,
+  tree: Tree | undefined,
+  claim: Claim,
+  about: Tree,
+): void {
   const lists = context.lists.map((list) => list.tree)
   const {at} = about.type === 'member' ? about.key : about
   context.assumptions.push({...claim, tree, lists, path: formatPath(context, about), at})
 }
 
 /** An operation with its checked operands. */
-export const combine = (tree: Binary, [left, right]: [Checked, Checked], type: ValueType): Checked => ({
+export const combine = (
+  tree: Binary,
+  [left, right]: [Checked, Checked],
+  type: ValueType,
+): Checked => ({
   tree: {...tree, left: left.tree, right: right.tree},
   type,
 })
 
 /** The value of a constant; undefined for anything else. */
-export const readConstant = ({tree}: Checked): unknown => (tree.type === 'value' ? tree.value : undefined)
+export const readConstant = ({tree}: Checked): unknown =>
+  tree.type === 'value' ? tree.value : undefined
 
 /** `state.messages is a number` */
-export const describe = ({tree, type}: Checked): string => `${formatTree(tree)} is ${describeType(type)}`
+export const describe = ({tree, type}: Checked): string =>
+  `${formatTree(tree)} is ${describeType(type)}`
 
 /** @throws UsageError if the value is never of one of these kinds */
-export function needKind(context: CheckContext, value: Checked, user: string, kinds: ValueType['kind'][]): void {
-  if (!mayBe(value.type, ...kinds)) throw fault(context, value.tree, `${describe(value)}, which ${user} cannot use`)
+export function needKind(
+  context: CheckContext,
+  value: Checked,
+  user: string,
+  kinds: ValueType['kind'][],
+): void {
+  if (!mayBe(value.type, ...kinds)) {
+    throw fault(context, value.tree, `${describe(value)}, which ${user} cannot use`)
+  }
 }
 
 /** Makes a field nil if it is not printed, for expressions that ask whether it is set. */
@@ -62,5 +90,7 @@ export function withoutDefault({tree, type}: Checked): Checked {
 
 /** Replaces an object with the printed one, for searches and for functions of all its fields. */
 export function asPrinted({tree, type}: Checked): Checked {
-  return hasKind(type, 'object') ? {tree: {type: 'printed', operand: tree, at: tree.at}, type} : {tree, type}
+  return hasKind(type, 'object')
+    ? {tree: {type: 'printed', operand: tree, at: tree.at}, type}
+    : {tree, type}
 }

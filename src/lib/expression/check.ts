@@ -40,12 +40,22 @@ import {
  * @returns also what the types cannot show
  * @throws UsageError for names that do not exist, and for comparisons that never hold
  */
-export function checkFilter(source: string, tree: Tree, root: ValueType): {tree: Tree; assumptions: Assumption[]} {
+export function checkFilter(
+  source: string,
+  tree: Tree,
+  root: ValueType,
+): {tree: Tree; assumptions: Assumption[]} {
   const context: CheckContext = {source, root, lists: [], assumptions: []}
   const checked = check(context, tree)
   if (!mayBe(checked.type, 'boolean')) {
-    throw fault(context, tree, `${describe(checked)}, which is neither true nor false`, 'compare it with a value')
+    throw fault(
+      context,
+      tree,
+      `${describe(checked)}, which is neither true nor false`,
+      'compare it with a value',
+    )
   }
+
   return {tree: checked.tree, assumptions: context.assumptions}
 }
 
@@ -93,8 +103,11 @@ function checkCondition(context: CheckContext, tree: Tree): Tree {
     const message = `${describe(condition)}, which is neither true nor false`
     throw fault(context, tree, message, 'to compare with several values, write FIELD in ["a", "b"]')
   }
+
   // The other default values are false anyway.
-  return hasKind(condition.type, 'list', 'map', 'enum') ? withoutDefault(condition).tree : condition.tree
+  return hasKind(condition.type, 'list', 'map', 'enum')
+    ? withoutDefault(condition).tree
+    : condition.tree
 }
 
 function checkUnary(context: CheckContext, tree: Tree & {type: 'unary'}): Checked {
@@ -106,7 +119,9 @@ function checkUnary(context: CheckContext, tree: Tree & {type: 'unary'}): Checke
   const operand = checkNumber(context, operator, check(context, tree.operand))
   const value = readConstant(operand)
   const type = hasFormat(operand.type, 'duration') ? DURATION : NUMBER
-  if (operator === '-' && isNumeric(value)) return {tree: {type: 'value', value: negate(value), at}, type}
+  if (operator === '-' && isNumeric(value)) {
+    return {tree: {type: 'value', value: negate(value), at}, type}
+  }
   return {tree: {...tree, operand: operand.tree}, type}
 }
 
@@ -125,7 +140,9 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
   }
 
   const left = check(context, tree.left)
-  if (operator === 'in' && tree.right.type === 'list') return checkInList(context, tree, left, tree.right.items)
+  if (operator === 'in' && tree.right.type === 'list') {
+    return checkInList(context, tree, left, tree.right.items)
+  }
 
   const right = check(context, tree.right)
   switch (operator) {
@@ -133,7 +150,11 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
     case '!=':
       assumeComparable(context, left, [right])
       assumeComparable(context, right, [left])
-      return combine(tree, checkEquality(context, prepareForNil(left, [right]), prepareForNil(right, [left])), BOOLEAN)
+      return combine(
+        tree,
+        checkEquality(context, prepareForNil(left, [right]), prepareForNil(right, [left])),
+        BOOLEAN,
+      )
     case '<':
     case '<=':
     case '>':
@@ -184,40 +205,61 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
     needKind(context, item, 'a range', ['number', 'text'])
     return combine(tree, [item, container], BOOLEAN)
   }
+
   if (hasKind(type, 'list')) {
-    const [, converted] = checkEquality(context, {tree: container.tree, type: findEntryType(type)}, item)
+    const [, converted] = checkEquality(
+      context,
+      {tree: container.tree, type: findEntryType(type)},
+      item,
+    )
     return combine(tree, [converted, container], BOOLEAN)
   }
 
   const field = checkMember(context, container, item, true)
   if (!isOnly(type, 'object')) return combine(tree, [item, container], BOOLEAN)
+
   const nil: Tree = {type: 'value', value: null, at: tree.at}
-  return {tree: {...tree, operator: '!=', left: withoutDefault(field).tree, right: nil}, type: BOOLEAN}
+  return {
+    tree: {...tree, operator: '!=', left: withoutDefault(field).tree, right: nil},
+    type: BOOLEAN,
+  }
 }
 
 function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked {
   const {name} = tree
   const called = FUNCTIONS.get(name)
-  if (!called) throw fault(context, tree, `unknown function ${name}`, suggest(name, [...FUNCTIONS.keys()]))
+  if (!called) {
+    throw fault(context, tree, `unknown function ${name}`, suggest(name, [...FUNCTIONS.keys()]))
+  }
 
   const [least, most] = called.arity
   if (tree.args.length < least || tree.args.length > most) {
     const problem = tree.args.length < least ? 'too few' : 'too many'
-    throw fault(context, tree, `${name} has ${problem} arguments`, '`nats help expressions` lists the functions')
+    throw fault(
+      context,
+      tree,
+      `${name} has ${problem} arguments`,
+      '`nats help expressions` lists the functions',
+    )
   }
 
   const isPlain = 'apply' in called
-  const args = tree.args.slice(0, isPlain ? undefined : 1).map((arg) => asPrinted(check(context, arg)))
+  const args = tree.args
+    .slice(0, isPlain ? undefined : 1)
+    .map((arg) => asPrinted(check(context, arg)))
   const [first] = args
   if (first && called.takes) needKind(context, first, name, called.takes)
 
   if (first && !isPlain) {
     const inner = {...context, lists: [...context.lists, first]}
     const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
-    args.push(called.isPredicate ? {tree: checkCondition(inner, each), type: BOOLEAN} : check(inner, each))
+    args.push(
+      called.isPredicate ? {tree: checkCondition(inner, each), type: BOOLEAN} : check(inner, each),
+    )
   }
 
-  const type = typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
+  const type =
+    typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
   // This also reports a wrong constant, as in duration("1 hour"), before anything is read.
   if (isPlain && first && args.every((arg) => arg.tree.type === 'value')) {
     const value = called.apply(...args.map(readConstant))

@@ -20,7 +20,9 @@ export function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a === 'string' && typeof b === 'string') return isEqualText(a, b)
   if (isNil(a) || isNil(b)) return isNil(a) && isNil(b)
-  if (isContainer(a) && isContainer(b)) return hasEqualEntries(unwrap(a) as ObjectFields, unwrap(b) as ObjectFields)
+  if (isContainer(a) && isContainer(b)) {
+    return hasEqualEntries(unwrap(a) as ObjectFields, unwrap(b) as ObjectFields)
+  }
   if (a instanceof HeaderValues) return a.values.some((value) => isEqual(value, b))
   if (b instanceof HeaderValues) return isEqual(b, a)
 
@@ -30,7 +32,10 @@ export function isEqual(a: unknown, b: unknown): boolean {
   return Object.is(left, right) || compareNumbers(round(left, a, b), round(right, b, a)) === 0
 }
 
-/** A duration as Protobuf prints it. In other texts, such as `3d` and `3D`, the letter is rarely a unit. */
+/**
+ * A duration as Protobuf prints it. In other texts, such as `3d` and `3D`, the letter is rarely a
+ * unit.
+ */
 const SECONDS = /^-?\d+(?:\.\d+)?s$/
 
 function isEqualText(a: string, b: string): boolean {
@@ -47,7 +52,9 @@ function hasEqualEntries(a: ObjectFields, b: ObjectFields): boolean {
 
 /** A constant with many digits is rounded for a double, whose digits were rounded, too. */
 function round(number: Numeric, value: unknown, other: unknown): Numeric {
-  return value instanceof ExactNumber && typeof other === 'number' && !Number.isInteger(other) ? Number(value) : number
+  return value instanceof ExactNumber && typeof other === 'number' && !Number.isInteger(other)
+    ? Number(value)
+    : number
 }
 
 /**
@@ -57,7 +64,9 @@ function round(number: Numeric, value: unknown, other: unknown): Numeric {
  */
 export function compare(a: unknown, b: unknown): number {
   if (isNil(a) || isNil(b)) return Number.NaN
-  if (isNumeric(a) || isNumeric(b)) return compareNumbers(round(toNumber(a), a, b), round(toNumber(b), b, a))
+  if (isNumeric(a) || isNumeric(b)) {
+    return compareNumbers(round(toNumber(a), a, b), round(toNumber(b), b, a))
+  }
 
   const left = toSingle(a)
   const right = toSingle(b)

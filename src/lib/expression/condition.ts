@@ -6,7 +6,10 @@ import {faultAt, parseExpression} from './parse.ts'
 import type {ValueType} from './types.ts'
 import {formatValue} from './values.ts'
 
-/** A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/expressions.md has the language. */
+/**
+ * A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/expressions.md
+ * has the language.
+ */
 export class Condition {
   /** Has to see the data, to find the mistakes that types cannot show. */
   readonly observer: Observer
@@ -30,12 +33,17 @@ export class Condition {
     }
   }
 
-  /** @throws UsageError for values that the expression cannot use, or if its result is neither true nor false */
+  /**
+   * @throws UsageError for values that the expression cannot use, or if its result is neither true
+   *   nor false
+   */
   holds(scope: Scope): boolean {
     try {
       const result = this.evaluate(scope) ?? false
       if (typeof result === 'boolean') return result
-      throw new UsageError(`${this.source} is ${formatValue(result)}, which is neither true nor false`)
+      throw new UsageError(
+        `${this.source} is ${formatValue(result)}, which is neither true nor false`,
+      )
     } catch (error) {
       throw this.addFlag(error)
     }
@@ -50,21 +58,24 @@ export class Condition {
   }
 
   /**
-   * For streams, consumers and connections, whose fields are known: to be called after the observer has seen all of
-   * them, and before any is printed.
+   * For streams, consumers and connections, whose fields are known: to be called after the observer
+   * has seen all of them, and before any is printed.
    *
    * @param hasMatches whether something is selected
    * @throws UsageError for a name that neither the types nor the data have
    */
   confirm(noun: string, hasMatches: boolean, warn: (text: string) => void): void {
     const doubts = this.observer.listDoubts(noun, false)
-    // It is normal that nothing has a key of the metadata. If a similar key exists, the selection is probably wrong.
+    // It is normal that nothing has a key of the metadata. If a similar key exists, the selection
+    // is probably wrong.
     const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
     for (const doubt of doubts) warn(this.toWarning(doubt))
   }
 
   private addFlag(error: unknown): unknown {
-    return error instanceof UsageError ? new UsageError(`${this.flag}: ${error.message}`, error.hint) : error
+    return error instanceof UsageError
+      ? new UsageError(`${this.flag}: ${error.message}`, error.hint)
+      : error
   }
 }

@@ -2,18 +2,35 @@ import {FUNCTIONS} from './functions.ts'
 import {negate} from './numbers.ts'
 import {isBetween, OPERATORS, search, toRegExp} from './operators.ts'
 import type {Presence, Tree} from './parse.ts'
-import {isContainer, isNil, listEntries, type ObjectFields, readField, toNumber, toText} from './values.ts'
+import {
+  isContainer,
+  isNil,
+  listEntries,
+  type ObjectFields,
+  readField,
+  toNumber,
+  toText,
+} from './values.ts'
 
-/** The key under which a scope says how its objects are printed, if that differs from their value for filters. */
+/**
+ * The key under which a scope says how its objects are printed, if that differs from their value
+ * for filters.
+ */
 export const PRINTED = Symbol('printed')
 
 /** The values of the names in an expression. */
 export type Scope = object & {
-  /** Returns an object as it is printed, or one of its fields. A field that is left out is undefined. */
+  /**
+   * Returns an object as it is printed, or one of its fields. A field that is left out is
+   * undefined.
+   */
   [PRINTED]?(object: object, field?: string): unknown
 }
 
-/** @param entry the value of `#` @throws UsageError for values that an operator or function cannot use */
+/**
+ * @param entry the value of `#`
+ * @throws UsageError for values that an operator or function cannot use
+ */
 export type Evaluate = (scope: Scope, entry?: unknown) => unknown
 
 /** Converts a checked expression to a function. */
@@ -65,7 +82,8 @@ function compileMember(tree: Tree & {type: 'member'}): Evaluate {
 
     const name = key(scope, entry)
     const value = readField(from, name)
-    const mayBeOmitted = presence && scope[PRINTED] && !Array.isArray(from) && mayBeDefault(value, presence)
+    const mayBeOmitted =
+      presence && scope[PRINTED] && !Array.isArray(from) && mayBeDefault(value, presence)
     if (mayBeOmitted && scope[PRINTED]?.(from, toText(name)) === undefined) return undefined
     return value ?? fallback
   }
@@ -109,14 +127,18 @@ function compileBinary(tree: Tree & {type: 'binary'}): Evaluate {
   }
 
   const right = compileTree(tree.right)
-  if (operator === 'and' || operator === '&&')
+  if (operator === 'and' || operator === '&&') {
     return (scope, entry) => Boolean(left(scope, entry) && right(scope, entry))
-  if (operator === 'or' || operator === '||')
+  }
+  if (operator === 'or' || operator === '||') {
     return (scope, entry) => Boolean(left(scope, entry) || right(scope, entry))
+  }
   if (operator === '??') return (scope, entry) => left(scope, entry) ?? right(scope, entry)
 
   const apply = OPERATORS[operator]
-  if (!apply) throw new TypeError(`the parser knows the operator ${operator}, and OPERATORS does not`)
+  if (!apply) {
+    throw new TypeError(`the parser knows the operator ${operator}, and OPERATORS does not`)
+  }
   return (scope, entry) => apply(left(scope, entry), right(scope, entry))
 }
 
@@ -131,9 +153,13 @@ function compileCall(tree: Tree & {type: 'call'}): Evaluate {
   const called = FUNCTIONS.get(tree.name)
   if (!called) throw new TypeError(`the call of ${tree.name} was not checked`)
   const args = tree.args.map(compileTree)
-  if ('apply' in called) return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))
+  if ('apply' in called) {
+    return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))
+  }
 
   const [list, each] = args
   return (scope, entry) =>
-    called.applyToEntries(listEntries(list?.(scope, entry)), (inner) => (each ? each(scope, inner) : inner))
+    called.applyToEntries(listEntries(list?.(scope, entry)), (inner) =>
+      each ? each(scope, inner) : inner,
+    )
 }

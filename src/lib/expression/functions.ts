@@ -16,7 +16,16 @@ import {
   union,
   type ValueType,
 } from './types.ts'
-import {isNil, listEntries, listKeys, toNumber, toSingle, toText, unwrap, wrongValue} from './values.ts'
+import {
+  isNil,
+  listEntries,
+  listKeys,
+  toNumber,
+  toSingle,
+  toText,
+  unwrap,
+  wrongValue,
+} from './values.ts'
 
 type Signature = {
   /** The least and the greatest number of arguments. */
@@ -74,7 +83,9 @@ function toDuration(value: unknown): unknown {
 }
 
 function toTime(value: unknown): unknown {
-  if (parseInstant(value) === undefined) throw wrongValue(value, 'a time such as "2026-01-31T08:15:00Z"')
+  if (parseInstant(value) === undefined) {
+    throw wrongValue(value, 'a time such as "2026-01-31T08:15:00Z"')
+  }
   return value
 }
 
@@ -88,7 +99,11 @@ function measure(value: unknown): number {
 const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
   arity: [1, Infinity],
   result: (args) =>
-    union(...args.flatMap(listOptions).map((type) => (hasKind(type, 'list') ? findEntryType(type) : type))),
+    union(
+      ...args
+        .flatMap(listOptions)
+        .map((type) => (hasKind(type, 'list') ? findEntryType(type) : type)),
+    ),
   apply(...values) {
     let best: unknown
     for (const value of values.flatMap(unwrap)) {
@@ -98,7 +113,10 @@ const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
   },
 })
 
-const withPredicate = (result: Signature['result'], applyToEntries: ListFunction['applyToEntries']): ListFunction => ({
+const withPredicate = (
+  result: Signature['result'],
+  applyToEntries: ListFunction['applyToEntries'],
+): ListFunction => ({
   arity: [1, 2],
   takes: CONTAINERS,
   result,
@@ -122,7 +140,11 @@ export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
     lower: changeText((text) => text.toLowerCase()),
     upper: changeText((text) => text.toUpperCase()),
     trim: changeText((text) => text.trim()),
-    split: {arity: [2, 2], result: TEXTS, apply: (text, separator) => toText(text).split(toText(separator))},
+    split: {
+      arity: [2, 2],
+      result: TEXTS,
+      apply: (text, separator) => toText(text).split(toText(separator)),
+    },
     string: {arity: [1, 1], result: TEXT_OR_NUMBER, apply: toText},
     abs: convertNumber((value) => (Number(value) < 0 ? negate(value) : value)),
     int: convertNumber(truncate),
@@ -147,6 +169,12 @@ export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
       isPredicate: false,
       applyToEntries: (entries, evaluate) => entries.map(evaluate),
     },
-    sum: {arity: [1, 2], takes: CONTAINERS, result: NUMBER, isPredicate: false, applyToEntries: sum},
+    sum: {
+      arity: [1, 2],
+      takes: CONTAINERS,
+      result: NUMBER,
+      isPredicate: false,
+      applyToEntries: sum,
+    },
   } satisfies {[name: string]: PlainFunction | ListFunction}),
 )

@@ -2,9 +2,15 @@ import type {HeaderList} from '../message/headers.ts'
 import {valuesByName} from '../message/record.ts'
 import {NUMBER, TEXT, TEXT_OR_NUMBER, union, type ValueType} from './types.ts'
 
-export const HEADERS: ValueType = {kind: 'map', value: union(TEXT, NUMBER, {kind: 'list', item: TEXT_OR_NUMBER})}
+export const HEADERS: ValueType = {
+  kind: 'map',
+  value: union(TEXT, NUMBER, {kind: 'list', item: TEXT_OR_NUMBER}),
+}
 
-/** The values of a header. It is a list, and a comparison with a single value holds if it does for one of them. */
+/**
+ * The values of a header. It is a list, and a comparison with a single value holds if it does for
+ * one of them.
+ */
 export class HeaderValues {
   readonly values: string[]
 
@@ -30,8 +36,11 @@ export class HeaderFields {
     const exact: string[] = []
     const others: string[] = []
     for (const [key, value] of this.list) {
-      if (key === name) exact.push(value.toWellFormed())
-      else if (key.length === name.length && key.toLowerCase() === name.toLowerCase()) others.push(value.toWellFormed())
+      if (key === name) {
+        exact.push(value.toWellFormed())
+      } else if (key.length === name.length && key.toLowerCase() === name.toLowerCase()) {
+        others.push(value.toWellFormed())
+      }
     }
 
     const values = others.length > 0 ? exact.concat(others) : exact
@@ -39,6 +48,8 @@ export class HeaderFields {
   }
 
   toJSON(): {[name: string]: HeaderValues} {
-    return Object.fromEntries([...valuesByName(this.list)].map(([name, values]) => [name, new HeaderValues(values)]))
+    return Object.fromEntries(
+      [...valuesByName(this.list)].map(([name, values]) => [name, new HeaderValues(values)]),
+    )
   }
 }

@@ -32,7 +32,9 @@ const NOT_FINITE = new Map(['NaN', 'Infinity', '-Infinity'].map((text) => [text,
 export function parseNumber(text: string): Numeric | undefined {
   if (!NUMBER.test(text)) return NOT_FINITE.get(text)
   const double = Number(text)
-  if (text.length <= DOUBLE_DIGITS || text.length > MAX_DIGITS || String(double) === text) return double
+  if (text.length <= DOUBLE_DIGITS || text.length > MAX_DIGITS || String(double) === text) {
+    return double
+  }
   return parseInteger(text) ?? new ExactNumber(text)
 }
 
@@ -46,7 +48,9 @@ export function parseLiteral(text: string): Numeric {
 export const isNumeric = (value: unknown): value is Numeric =>
   typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber
 
-/** A finite number as `digits * 10 ** exponent`. A double counts as it is printed, not by its bits. */
+/**
+ * A finite number as `digits * 10 ** exponent`. A double counts as it is printed, not by its bits.
+ */
 function split(value: Numeric): {digits: bigint; exponent: number} {
   const [mantissa = '', exponent = '0'] = String(value).toLowerCase().split('e')
   const [whole = '', fraction = ''] = mantissa.split('.')
@@ -100,7 +104,9 @@ type Operation = {
   growth?(factor: number): number
 }
 
-/** Creates an operator that is exact for whole numbers and for short decimals: `0.1 + 0.2` is `0.3`. */
+/**
+ * Creates an operator that is exact for whole numbers and for short decimals: `0.1 + 0.2` is `0.3`.
+ */
 function arithmetic({withDoubles, withBigInts, growth}: Operation): Calculate {
   return (a, b) => {
     const left = Number(a)
@@ -123,7 +129,11 @@ function arithmetic({withDoubles, withBigInts, growth}: Operation): Calculate {
 
 const isSafe = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER
 
-export const add = arithmetic({withDoubles: (a, b) => a + b, withBigInts: (a, b) => a + b, growth: (factor) => factor})
+export const add = arithmetic({
+  withDoubles: (a, b) => a + b,
+  withBigInts: (a, b) => a + b,
+  growth: (factor) => factor,
+})
 export const subtract = arithmetic({
   withDoubles: (a, b) => a - b,
   withBigInts: (a, b) => a - b,
@@ -144,7 +154,10 @@ export const remainder = arithmetic({
   withBigInts: (a, b) => a % b,
   growth: (factor) => factor,
 })
-export const power = arithmetic({withDoubles: (a, b) => a ** b, withBigInts: (a, b) => (b >= 0n ? a ** b : undefined)})
+export const power = arithmetic({
+  withDoubles: (a, b) => a ** b,
+  withBigInts: (a, b) => (b >= 0n ? a ** b : undefined),
+})
 
 export function negate(value: Numeric): Numeric {
   if (!(value instanceof ExactNumber)) return -value

@@ -4,9 +4,29 @@ import {nanoTime} from '../base/units.ts'
 import {readPattern} from '../flags/flags.ts'
 import {compare, isEqual} from './compare.ts'
 import {HeaderValues} from './headers.ts'
-import {add, divide, isNumeric, multiply, type Numeric, power, remainder, subtract, toBigInt} from './numbers.ts'
+import {
+  add,
+  divide,
+  isNumeric,
+  multiply,
+  type Numeric,
+  power,
+  remainder,
+  subtract,
+  toBigInt,
+} from './numbers.ts'
 import {parseInstant} from './times.ts'
-import {findNumber, isContainer, isNil, readField, toNumber, toSingle, toText, unwrap, wrongValue} from './values.ts'
+import {
+  findNumber,
+  isContainer,
+  isNil,
+  readField,
+  toNumber,
+  toSingle,
+  toText,
+  unwrap,
+  wrongValue,
+} from './values.ts'
 
 type Operator = (a: unknown, b: unknown) => unknown
 type Test = (a: unknown, b: unknown) => boolean
@@ -20,10 +40,14 @@ function forAnyValue(test: Test): Test {
   return holds
 }
 
-/** Creates a search in a text. A header is also searched as `{{Header}}` prints it, with commas between its values. */
+/**
+ * Creates a search in a text. A header is also searched as `{{Header}}` prints it, with commas
+ * between its values.
+ */
 export function search(test: (text: string, wanted: string) => boolean): Test {
   const holds = forAnyValue((a, b) => !isNil(b) && test(toText(a), toText(b)))
-  return (a, b) => holds(a, b) || (a instanceof HeaderValues && a.values.length > 1 && holds(toText(a), b))
+  return (a, b) =>
+    holds(a, b) || (a instanceof HeaderValues && a.values.length > 1 && holds(toText(a), b))
 }
 
 /** Creates a calculation. Its result is nil if an operand is. */
@@ -43,7 +67,9 @@ function addOrJoin(a: unknown, b: unknown): unknown {
 
   const isText = typeof left === 'string' || typeof right === 'string'
   const isSum =
-    (isNumeric(left) || isNumeric(right)) && findNumber(left) !== undefined && findNumber(right) !== undefined
+    (isNumeric(left) || isNumeric(right)) &&
+    findNumber(left) !== undefined &&
+    findNumber(right) !== undefined
   return isText && !isSum ? toText(left) + toText(right) : addNumbers(left, right)
 }
 
@@ -65,7 +91,9 @@ function addDuration(a: unknown, b: unknown): unknown {
 
   const duration = toNumber(b)
   const sum = Number.isFinite(Number(duration)) ? time + toBigInt(duration) : LAST_TIME
-  if (sum < FIRST_TIME || sum >= LAST_TIME) throw new UsageError('a time is not between the years 0 and 9999')
+  if (sum < FIRST_TIME || sum >= LAST_TIME) {
+    throw new UsageError('a time is not between the years 0 and 9999')
+  }
   return nanoTime(sum)
 }
 
@@ -83,8 +111,9 @@ function listRange(a: unknown, b: unknown): unknown[] {
   if (isNil(a) || isNil(b)) return []
   const first = toNumber(a)
   const length = Number(subtract(toNumber(b), first)) + 1
-  if (!isInteger(length) || length > MAX_RANGE)
+  if (!isInteger(length) || length > MAX_RANGE) {
     throw new UsageError('a range needs whole numbers, and at most a million')
+  }
   return Array.from({length}, (_, i) => add(first, i))
 }
 
@@ -103,7 +132,9 @@ export function toRegExp(pattern: string): RegExp {
   }
 }
 
-/** The operators that need both operands. They throw a UsageError for values that they cannot use. */
+/**
+ * The operators that need both operands. They throw a UsageError for values that they cannot use.
+ */
 export const OPERATORS: {[operator: string]: Operator} = {
   '==': isEqual,
   '!=': (a, b) => !isEqual(a, b),

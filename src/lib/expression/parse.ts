@@ -16,7 +16,10 @@ export type Tree =
   | {type: 'choice'; test: Tree; yes: Tree; no: Tree; at: number}
   | {type: 'call'; name: string; args: Tree[]; at: number}
 
-/** Makes a field nil if it is not printed because it has its default value. For an enum, that can be any name. */
+/**
+ * Makes a field nil if it is not printed because it has its default value. For an enum, that can be
+ * any name.
+ */
 export type Presence = {isEnum: boolean}
 
 /** The precedence of operators. Only `**` is right-associative. */
@@ -48,20 +51,27 @@ const STRENGTH = new Map<string, number>(
     '^': 100,
   }),
 )
-const CONSTANTS = new Map<string, unknown>(Object.entries({true: true, false: false, nil: null, null: null}))
+const CONSTANTS = new Map<string, unknown>(
+  Object.entries({true: true, false: false, nil: null, null: null}),
+)
 
-/** Parses the language of the Go client's `--expression` (expr-lang.org), except pipes and variables. */
+/**
+ * Parses the language of the Go client's `--expression` (expr-lang.org), except pipes and
+ * variables.
+ */
 export function parseExpression(source: string): Tree {
   const tokens = tokenize(source)
   let position = 0
   const peek = () => tokens[position]!
   const next = () => tokens[position++]!
+
   const takes = (text: string) => {
     const {kind} = peek()
     if ((kind !== 'operator' && kind !== 'name') || peek().text !== text) return false
     position++
     return true
   }
+
   const fail = (token: Token) => faultAt(source, token.at, `unexpected ${token.text}`)
   const expect = (text: string) => {
     if (!takes(text)) throw faultAt(source, peek().at, `expected ${text} but got ${peek().text}`)
@@ -80,10 +90,13 @@ export function parseExpression(source: string): Tree {
     let left = unary()
     for (;;) {
       const token = peek()
-      const negated = token.kind === 'name' && token.text === 'not' && STRENGTH.has(tokens[position + 1]!.text)
+      const negated =
+        token.kind === 'name' && token.text === 'not' && STRENGTH.has(tokens[position + 1]!.text)
       const operator = negated ? tokens[position + 1]!.text : token.text
-      const strength = token.kind === 'operator' || token.kind === 'name' ? STRENGTH.get(operator) : undefined
+      const strength =
+        token.kind === 'operator' || token.kind === 'name' ? STRENGTH.get(operator) : undefined
       if (strength === undefined || strength < least) return left
+
       position += negated ? 2 : 1
       const right = binary(operator === '**' || operator === '^' ? strength : strength + 1)
       left = {type: 'binary', operator, left, right, at: token.at}
@@ -104,11 +117,17 @@ export function parseExpression(source: string): Tree {
     const token = next()
     const {at, text} = token
     if (token.kind === 'number') return {type: 'value', value: token.value, at}
-    if (token.kind === 'string') return {type: 'value', value: token.value, pattern: unquote(text, true), at}
+    if (token.kind === 'string') {
+      return {type: 'value', value: token.value, pattern: unquote(text, true), at}
+    }
+
     if (token.kind === 'name' && !STRENGTH.has(text)) {
       if (CONSTANTS.has(text)) return {type: 'value', value: CONSTANTS.get(text), at}
-      return takes('(') ? {type: 'call', name: text, args: list(')'), at} : {type: 'name', name: text, at}
+      return takes('(')
+        ? {type: 'call', name: text, args: list(')'), at}
+        : {type: 'name', name: text, at}
     }
+
     if (token.kind === 'operator' && text === '[') return {type: 'list', items: list(']'), at}
     // A predicate may have braces.
     if (token.kind === 'operator' && (text === '(' || text === '{')) {
@@ -116,10 +135,12 @@ export function parseExpression(source: string): Tree {
       expect(text === '(' ? ')' : '}')
       return inner
     }
+
     // `.name` in a predicate is a field of the current entry.
     if (token.kind === 'operator' && text === '.' && peek().kind === 'name') {
       return {type: 'member', object: {type: 'name', name: '#', at}, key: field(), at}
     }
+
     throw fail(token)
   }
 
@@ -218,8 +239,9 @@ export function usesName(tree: Tree, name: string): boolean {
 /** Writes a field or a constant as in an expression, for messages. Other parts are shortened. */
 export function formatTree(tree: Tree): string {
   if (tree.type === 'name') return tree.name
-  if (tree.type === 'value')
+  if (tree.type === 'value') {
     return typeof tree.value === 'string' ? JSON.stringify(tree.value) : `${tree.value ?? 'nil'}`
+  }
   if (tree.type === 'printed') return formatTree(tree.operand)
   if (tree.type === 'call') return `${tree.name}(…)`
   if (tree.type !== 'member') return '(…)'

@@ -1,7 +1,10 @@
 import fields from './server-fields.json'
 import {BOOLEAN, DURATION, NUMBER, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from './types.ts'
 
-/** A type in server-fields.json, which scripts/fields.ts generates from our types of the JSON of servers. */
+/**
+ * A type in server-fields.json, which scripts/fields.ts generates from our types of the JSON of
+ * servers.
+ */
 export type FieldShape =
   | keyof typeof SCALARS
   | {names: string[]}
@@ -21,14 +24,24 @@ const SCALARS = {
 
 function toType(shape: FieldShape): ValueType {
   if (typeof shape === 'string') return SCALARS[shape]
-  if ('names' in shape) return {kind: 'enum', names: shape.names, isOpen: true, fallback: shape.names[0]}
+  if ('names' in shape) {
+    return {kind: 'enum', names: shape.names, isOpen: true, fallback: shape.names[0]}
+  }
   // An item or a key that is missing is nil.
-  if ('items' in shape) return {kind: 'list', item: {...toType(shape.items), fallback: undefined}, fallback: []}
+  if ('items' in shape) {
+    return {kind: 'list', item: {...toType(shape.items), fallback: undefined}, fallback: []}
+  }
+
   if ('values' in shape) {
     const value = shape.values === 'text' ? TEXT_OR_NUMBER : toType(shape.values)
     return {kind: 'map', value: {...value, fallback: undefined}}
   }
-  return {kind: 'object', fields: () => new Map(Object.entries(toFieldTypes(shape.fields))), isOpen: true}
+
+  return {
+    kind: 'object',
+    fields: () => new Map(Object.entries(toFieldTypes(shape.fields))),
+    isOpen: true,
+  }
 }
 
 const toFieldTypes = (shapes: {[name: string]: FieldShape}): {[name: string]: ValueType} =>

@@ -14,7 +14,10 @@ export function findSimilar(name: string, known: string[]): string | undefined {
   return near === undefined ? undefined : known[simple.indexOf(near)]
 }
 
-/** Whether one name has the first letter of the other, and some more of its letters in order: `msgs`, `messages`. */
+/**
+ * Whether one name has the first letter of the other, and some more of its letters in order:
+ * `msgs`, `messages`.
+ */
 function abbreviates(short: string, long: string): boolean {
   let found = 0
   for (const letter of long) {
@@ -27,7 +30,9 @@ function findRelated(name: string, known: string[]): string | undefined {
   const wanted = simplify(name)
   const singular = wanted.replace(/s$/, '')
   const isRelated = (other: string) =>
-    abbreviates(wanted, other) || abbreviates(other, wanted) || (singular.length > 2 && other.includes(singular))
+    abbreviates(wanted, other) ||
+    abbreviates(other, wanted) ||
+    (singular.length > 2 && other.includes(singular))
   return known.filter((other) => isRelated(simplify(other))).sort((a, b) => a.length - b.length)[0]
 }
 

@@ -14,7 +14,10 @@ export const isPartOfTime = (text: string): boolean => /^\d{4}(-\d\d(-\d\d[T ]\d
 
 const hasZone = (text: string): boolean => text.endsWith('Z') || ZONE.test(text)
 
-/** A time without a zone is in UTC, as in JSON. With a space instead of the T it is local time, as in tables. */
+/**
+ * A time without a zone is in UTC, as in JSON. With a space instead of the T it is local time, as
+ * in tables.
+ */
 function addZone(text: string): string {
   const needsZone = text[DATE_LENGTH] === 'T' && !hasZone(text)
   return needsZone ? `${text}Z` : text
@@ -22,10 +25,15 @@ function addZone(text: string): string {
 
 /** Nanoseconds since the epoch; undefined if the value is no time. */
 export function parseInstant(value: unknown): bigint | undefined {
-  return typeof value === 'string' && looksLikeTime(value) ? parseNanoTime(addZone(value)) : undefined
+  return typeof value === 'string' && looksLikeTime(value)
+    ? parseNanoTime(addZone(value))
+    : undefined
 }
 
-/** Compares texts that look like times, whatever their zones and numbers of digits. NaN if one is invalid. */
+/**
+ * Compares texts that look like times, whatever their zones and numbers of digits. NaN if one is
+ * invalid.
+ */
 export function compareTimes(a: string, b: string): number {
   // Two times without a zone are in the same one.
   const isZoneless = !hasZone(a) && !hasZone(b)

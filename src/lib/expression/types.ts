@@ -1,4 +1,7 @@
-/** What is known about a value before an expression is evaluated. Types can be recursive, so fields are functions. */
+/**
+ * What is known about a value before an expression is evaluated. Types can be recursive, so fields
+ * are functions.
+ */
 export type ValueType = (
   | {kind: 'any'}
   | {kind: 'nil'}
@@ -7,12 +10,18 @@ export type ValueType = (
   | {kind: 'text'; format?: Format}
   /** A duration is in nanoseconds. */
   | {kind: 'number'; format?: 'duration'}
-  /** The value is one of the names, or a number that has no name. With `isOpen`, the data can have more names. */
+  /**
+   * The value is one of the names, or a number that has no name. With `isOpen`, the data can have
+   * more names.
+   */
   | {kind: 'enum'; names: string[]; isOpen?: boolean}
   | {kind: 'list'; item: ValueType}
   /** Any keys are possible. */
   | {kind: 'map'; value: ValueType}
-  /** Only these fields are possible. With `isOpen`, the data can have more, as that of newer servers does. */
+  /**
+   * Only these fields are possible. With `isOpen`, the data can have more, as that of newer servers
+   * does.
+   */
   | {kind: 'object'; fields: () => Map<string, ValueType>; isOpen?: boolean}
   | {kind: 'union'; options: ValueType[]}
 ) & {
@@ -59,12 +68,16 @@ function isAlways(type: ValueType, test: (option: ValueType) => boolean): boolea
   return options.length > 0 && options.every(test)
 }
 
-export const isOnly = (type: ValueType, kind: TypeKind): boolean => isAlways(type, (option) => option.kind === kind)
+export const isOnly = (type: ValueType, kind: TypeKind): boolean =>
+  isAlways(type, (option) => option.kind === kind)
 
 /** Floating-point numbers can also be the names NaN and Infinity. */
 export const isNumberType = (type: ValueType): boolean =>
-  isAlways(type, (option) => option.kind === 'number' || (option.kind === 'enum' && option.names.includes('NaN'))) &&
-  hasKind(type, 'number')
+  isAlways(
+    type,
+    (option) =>
+      option.kind === 'number' || (option.kind === 'enum' && option.names.includes('NaN')),
+  ) && hasKind(type, 'number')
 
 export const hasFormat = (type: ValueType, format: Format): boolean =>
   isAlways(type, (option) => 'format' in option && option.format === format)
@@ -90,7 +103,9 @@ export function findFieldType(type: ValueType, name: string): ValueType | undefi
 }
 
 export function listFields(type: ValueType): string[] {
-  const names = listOptions(type).flatMap((option) => (option.kind === 'object' ? [...option.fields().keys()] : []))
+  const names = listOptions(type).flatMap((option) =>
+    option.kind === 'object' ? [...option.fields().keys()] : [],
+  )
   return [...new Set(names)]
 }
 

@@ -5,7 +5,8 @@ import {ExactNumber, isNumeric, type Numeric, parseNumber} from './numbers.ts'
 
 export type ObjectFields = {[name: string]: unknown}
 
-export const isNil = (value: unknown): value is null | undefined => value === undefined || value === null
+export const isNil = (value: unknown): value is null | undefined =>
+  value === undefined || value === null
 
 /** Whether a value is a list or an object. */
 export const isContainer = (value: unknown): value is object =>
@@ -26,7 +27,11 @@ export function readField(from: unknown, key: unknown): unknown {
   return Object.hasOwn(from, name) ? (from as ObjectFields)[name] : undefined
 }
 
-/** The items of a list, or the values of an object. @throws UsageError for other values than nil */
+/**
+ * The items of a list, or the values of an object.
+ *
+ * @throws UsageError for other values than nil
+ */
 export function listEntries(value: unknown): unknown[] {
   if (isNil(value)) return []
   const container = unwrap(value)
@@ -34,7 +39,8 @@ export function listEntries(value: unknown): unknown[] {
   return Array.isArray(container) ? container : Object.values(container)
 }
 
-export const listKeys = (value: unknown): string[] => (isContainer(value) ? Object.keys(unwrap(value) as object) : [])
+export const listKeys = (value: unknown): string[] =>
+  isContainer(value) ? Object.keys(unwrap(value) as object) : []
 
 /** A value as text for searches. Objects are JSON. */
 export function toText(value: unknown): string {
@@ -44,7 +50,10 @@ export function toText(value: unknown): string {
   return Array.isArray(container) ? container.map(toText).join(',') : toJson(container)
 }
 
-/** The value of a header that occurs once, or the only item of a list. Other values stay as they are. */
+/**
+ * The value of a header that occurs once, or the only item of a list. Other values stay as they
+ * are.
+ */
 export function toSingle(value: unknown): unknown {
   const list = value instanceof HeaderValues ? value.values : value
   return Array.isArray(list) && list.length === 1 ? list[0] : value

@@ -1,5 +1,5 @@
-// Hidden aliases: the names that users guess from similar commands. They are not declared as aliases of oclif, which
-// would then refuse them as values of other flags: `--password -y7x`.
+// Hidden aliases: the names that users guess from similar commands. They are not declared as
+// aliases of oclif, which would then refuse them as values of other flags: `--password -y7x`.
 import {type FlagShape, flagTable, flagWord} from '../base/flag-words.ts'
 
 type Flags = {[name: string]: FlagShape & {hidden?: boolean; onlySkipsQuestion?: boolean}}
@@ -7,7 +7,10 @@ type Flags = {[name: string]: FlagShape & {hidden?: boolean; onlySkipsQuestion?:
 /** Flags with a value, and the name that other commands have for the same purpose. */
 const OTHER_NAMES = {since: 'from', from: 'since', count: 'limit', limit: 'count'}
 
-/** The names of flags by their hidden aliases: `-y` is `force`. A name that the command declares is never an alias. */
+/**
+ * The names of flags by their hidden aliases: `-y` is `force`. A name that the command declares is
+ * never an alias.
+ */
 function findAliases(flags: Flags): Map<string, string> {
   const aliases = new Map<string, string>()
   for (const [name, other] of Object.entries(OTHER_NAMES)) {
@@ -32,7 +35,10 @@ export function flagTableWithAliases(flags: Flags): ReturnType<typeof flagTable>
   return table
 }
 
-/** Replaces hidden aliases by the names of their flags. Values of flags, and words after `--`, stay as they are. */
+/**
+ * Replaces hidden aliases by the names of their flags. Values of flags, and words after `--`, stay
+ * as they are.
+ */
 export function replaceAliases(argv: string[], flags: Flags): string[] {
   const aliases = findAliases(flags)
   if (aliases.size === 0) return argv
@@ -40,6 +46,7 @@ export function replaceAliases(argv: string[], flags: Flags): string[] {
   const table = flagTableWithAliases(flags)
   const rest = [...argv]
   const replaced: string[] = []
+
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === '--') return [...replaced, word, ...rest]
     const {written, attached} = flagWord(word)
@@ -57,5 +64,6 @@ export function replaceAliases(argv: string[], flags: Flags): string[] {
     replaced.push(flag?.type === 'boolean' && attached ? word : name + tail)
     if (flag?.type === 'option' && !attached) replaced.push(...rest.splice(0, 1))
   }
+
   return replaced
 }

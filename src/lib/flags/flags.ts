@@ -30,7 +30,8 @@ export const emptyIsNone = {emptyIsNone: true}
 type Named = {name: string}
 
 /**
- * Creates a parser for a flag or argument. `read` returns undefined for invalid text; `wanted` describes valid values.
+ * Creates a parser for a flag or argument. `read` returns undefined for invalid text; `wanted`
+ * describes valid values.
  */
 const reading =
   <T>(dashes: '--' | '', wanted: string, read: (text: string) => T | undefined) =>
@@ -40,12 +41,18 @@ const reading =
     return value
   }
 
-export const valueFlag = (helpValue: string, wanted: string, read: (text: string) => number | undefined) =>
-  custom<number>({helpValue, parse: reading('--', wanted, read)})
+export const valueFlag = (
+  helpValue: string,
+  wanted: string,
+  read: (text: string) => number | undefined,
+) => custom<number>({helpValue, parse: reading('--', wanted, read)})
 
 /** A flag for whole numbers of any size. */
-const integerFlag = (helpValue: string, wanted: string, read: (text: string) => Integer | undefined) =>
-  custom<Integer>({helpValue, parse: reading('--', wanted, read)})
+const integerFlag = (
+  helpValue: string,
+  wanted: string,
+  read: (text: string) => Integer | undefined,
+) => custom<Integer>({helpValue, parse: reading('--', wanted, read)})
 
 function unreadable(where: string, input: string, wanted: string): UsageError {
   return new UsageError(`${where}: ${quote(input)} is not ${wanted}`)
@@ -63,7 +70,9 @@ const upTo =
     const value = read(text)
     return value !== undefined && value >= 0 && value <= largest ? value : undefined
   }
-const parseNumber = upTo(Number.MAX_SAFE_INTEGER, parseCount) as (text: string) => number | undefined
+const parseNumber = upTo(Number.MAX_SAFE_INTEGER, parseCount) as (
+  text: string,
+) => number | undefined
 const parseSequence = upTo(MAX_UINT64, parseCount)
 /** Reads a duration in nanoseconds. */
 export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
@@ -72,7 +81,11 @@ export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 export const duration = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
 
 /** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
-export const bytes = valueFlag('BYTES', A_SIZE, upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber)
+export const bytes = valueFlag(
+  'BYTES',
+  A_SIZE,
+  upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
+)
 
 /** A duration in nanoseconds, like the server's. */
 export const nanoseconds = integerFlag('DURATION', A_DURATION, readNanoseconds)
@@ -85,7 +98,9 @@ export const sequence = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence)
 
 export const countArg = customArg<number>({parse: reading('', A_COUNT, parseNumber)})
 
-export const durationArg = customArg<number>({parse: reading('', A_DURATION, upTo(Infinity, parseDuration))})
+export const durationArg = customArg<number>({
+  parse: reading('', A_DURATION, upTo(Infinity, parseDuration)),
+})
 
 export const sequenceArg = customArg<Integer>({parse: reading('', A_SEQUENCE, parseSequence)})
 
@@ -94,12 +109,15 @@ export const aboutFlag = (flag: {summary?: string} | undefined): string | undefi
   flag?.summary?.replace(/ \((-1 for [^)]*|repeatable|default [^)]*)\)/g, '')
 
 /**
- * Spread into an option to show a default in its help only: unlike oclif's `default`, it does not set the flag. oclif
- * requires `defaultHelp` to be a function.
+ * Spread into an option to show a default in its help only: unlike oclif's `default`, it does not
+ * set the flag. oclif requires `defaultHelp` to be a function.
  */
 const fallback = (value: string) => ({defaultHelp: async () => value})
 
-export function withFallbacks<F extends Interfaces.FlagInput>(flags: F, fallbacks: {[name in keyof F]?: string}): F {
+export function withFallbacks<F extends Interfaces.FlagInput>(
+  flags: F,
+  fallbacks: {[name in keyof F]?: string},
+): F {
   const entries = Object.entries(fallbacks).map(([name, value = '']) => {
     const {summary, type} = flags[name]!
     // oclif shows defaults of options only.
@@ -119,25 +137,36 @@ export const header = string({
   summary: 'Header to send; can be given more than once',
 })
 
-/** Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes (flag-aliases.ts). */
+/**
+ * Spread into a flag `force` that overrides no refusal, so that it can be given as -y or --yes
+ * (flag-aliases.ts).
+ */
 const onlySkipsQuestion = {onlySkipsQuestion: true}
 
 export const force = boolean({...onlySkipsQuestion, char: 'f', summary: 'Skip the confirmation'})
 
-/** A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for it. */
+/**
+ * A flag `force` that overrides a refusal, such as that to replace a file. --yes does not stand for
+ * it.
+ */
 export const override = (summary: string) => boolean({char: 'f', summary})
 
 /** For a command that asks, and whose --force also overrides a refusal. */
 export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
 
-/** The flag `--all` of stream commands that offer no list of streams. The Go client accepts it, too. */
+/**
+ * The flag `--all` of stream commands that offer no list of streams. The Go client accepts it, too.
+ */
 export const ignoredAll = boolean({
   char: 'a',
   hidden: true,
   summary: 'Accepted for consistency with other stream commands; ignored',
 })
 
-/** Flags of a command that deletes something. With --dry-run it returns `this.preview(…)` instead of asking. */
+/**
+ * Flags of a command that deletes something. With --dry-run it returns `this.preview(…)` instead of
+ * asking.
+ */
 export const confirmation = {
   force,
   'dry-run': boolean({summary: 'Show what would change; the exit code is 10 if anything would'}),
@@ -146,7 +175,9 @@ export const confirmation = {
 /** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
 export const lossFlags = {
   force: {...force, summary: 'Skip the confirmation if this deletes messages'},
-  'dry-run': boolean({summary: 'Show what this would delete, and change nothing; the exit code is 10'}),
+  'dry-run': boolean({
+    summary: 'Show what this would delete, and change nothing; the exit code is 10',
+  }),
 }
 
 /** For commands that run other commands. */
@@ -177,8 +208,16 @@ export const globalFlags = {
   seed: connectionText('SEED', 'NKEY seed for the JWT, or a file with it', 'NATS_SEED'),
   tlscert: connectionText('FILE', 'TLS client certificate (PEM)', 'NATS_CERT'),
   tlskey: connectionText('FILE', 'Private key of the client certificate (PEM)', 'NATS_KEY'),
-  tlsca: connectionText('FILE', 'TLS certificate authority to trust (PEM); requires TLS', 'NATS_CA'),
-  tlsfirst: boolean({allowNo: true, aliases: ['tls-first'], ...connection('Start TLS before the server sends INFO')}),
+  tlsca: connectionText(
+    'FILE',
+    'TLS certificate authority to trust (PEM); requires TLS',
+    'NATS_CA',
+  ),
+  tlsfirst: boolean({
+    allowNo: true,
+    aliases: ['tls-first'],
+    ...connection('Start TLS before the server sends INFO'),
+  }),
   'socks-proxy': connectionText('URL', 'SOCKS5 proxy to connect through', 'NATS_SOCKS_PROXY'),
   timeout: custom<string>()({
     helpValue: 'DURATION',
@@ -187,8 +226,15 @@ export const globalFlags = {
   }),
   'connection-name': connectionText('NAME', 'Connection name shown in server reports'),
   'inbox-prefix': connectionText('PREFIX', 'Prefix for inbox subjects (default _INBOX)'),
-  'js-domain': custom<string>()({helpValue: 'DOMAIN', aliases: ['domain'], ...connection('JetStream domain')}),
-  'js-api-prefix': connectionText('PREFIX', 'Subject prefix of the JetStream API (default $JS.API)'),
+  'js-domain': custom<string>()({
+    helpValue: 'DOMAIN',
+    aliases: ['domain'],
+    ...connection('JetStream domain'),
+  }),
+  'js-api-prefix': connectionText(
+    'PREFIX',
+    'Subject prefix of the JetStream API (default $JS.API)',
+  ),
   'js-event-prefix': connectionText('PREFIX', 'Subject prefix of JetStream events and advisories'),
   context: connectionText('NAME', 'Saved context to use, or a .json file', 'NATS_CONTEXT'),
   'no-context': boolean(connection('Ignore the selected context')),
@@ -224,32 +270,49 @@ const limitFlag =
   ({summary, meaning = 'no limit', ...options}: LimitOptions) =>
     define({...options, summary: `${summary} (-1 for ${meaning})`})
 
-/** A limit on a number. @param none the API's value for no limit, or for the server's default */
-export const limit = (none: -1 | 0) => limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none)))
+/**
+ * A limit on a number.
+ *
+ * @param none the API's value for no limit, or for the server's default
+ */
+export const limit = (none: -1 | 0) =>
+  limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none)))
 
 /** A limit in bytes. */
-export const sizeLimit = (none: -1 | 0) => limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none)))
+export const sizeLimit = (none: -1 | 0) =>
+  limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none)))
 
 /** A limit in nanoseconds; no limit is 0 in the API. */
-export const durationLimit = limitFlag(integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit))
-
-/** A TCP port, or 0 for a free one. */
-export const port = valueFlag('PORT', 'a port; give a number from 1 to 65535, or 0 for a free one', (text) =>
-  /^\d+$/.test(text) && Number(text) <= 65535 ? Number(text) : undefined,
+export const durationLimit = limitFlag(
+  integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit),
 )
 
-/** Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately. */
+/** A TCP port, or 0 for a free one. */
+export const port = valueFlag(
+  'PORT',
+  'a port; give a number from 1 to 65535, or 0 for a free one',
+  (text) => (/^\d+$/.test(text) && Number(text) <= 65535 ? Number(text) : undefined),
+)
+
+/**
+ * Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately.
+ */
 const SETTINGS = /^\(\?([ims]+)\)/
 
 /**
- * Parses a regular expression, which may begin with options as in `(?i)error`. Returns undefined without a text.
+ * Parses a regular expression, which may begin with options as in `(?i)error`. Returns undefined
+ * without a text.
  *
  * @param where the flag or argument, for errors
  * @param flags flags of RegExp
  */
 export function readPattern(where: string, text: string, flags?: string): RegExp
 export function readPattern(where: string, text: string | undefined): RegExp | undefined
-export function readPattern(where: string, text: string | undefined, flags = ''): RegExp | undefined {
+export function readPattern(
+  where: string,
+  text: string | undefined,
+  flags = '',
+): RegExp | undefined {
   if (text === undefined) return undefined
   const [, settings = ''] = SETTINGS.exec(text) ?? []
   try {
@@ -266,8 +329,11 @@ export function readPattern(where: string, text: string | undefined, flags = '')
  */
 export function splitList(flag: string, values: string[]): string[] {
   const list = values.flatMap((value) => value.split(/[\s,]+/)).filter(Boolean)
-  if (list.length === 0)
-    throw new UsageError(`${flag}: ${values.map((value) => JSON.stringify(value)).join(' ')} names nothing`)
+  if (list.length === 0) {
+    throw new UsageError(
+      `${flag}: ${values.map((value) => JSON.stringify(value)).join(' ')} names nothing`,
+    )
+  }
   return list
 }
 
@@ -293,10 +359,17 @@ export const text = (helpValue: string, summary: string, options: TextOptions = 
 
 /** A text flag that can be repeated. */
 export const repeatable = (helpValue: string, summary: string, options: TextOptions = {}) =>
-  string({multiple: true, multipleNonGreedy: true, helpValue, summary: `${summary} (repeatable)`, ...options})
+  string({
+    multiple: true,
+    multipleNonGreedy: true,
+    helpValue,
+    summary: `${summary} (repeatable)`,
+    ...options,
+  })
 
 /** A text that selects what a command works on; empty text counts as not given. */
-export const filterFlag = (helpValue: string, summary: string) => string({...emptyIsNone, helpValue, summary})
+export const filterFlag = (helpValue: string, summary: string) =>
+  string({...emptyIsNone, helpValue, summary})
 
 /** The examples of a command, by what follows its name: `examples('ORDERS --keep 100')`. */
 export const examples = (...lines: string[]): string[] =>

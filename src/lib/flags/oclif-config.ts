@@ -1,8 +1,8 @@
 import type {Config} from '@oclif/core'
 
 /**
- * The parts of oclif's Config that a single command needs. Config.load() takes 13 ms to find plugins, the shell and
- * themes.
+ * The parts of oclif's Config that a single command needs. Config.load() takes 13 ms to find
+ * plugins, the shell and themes.
  */
 export const config = {
   bin: 'nats',

@@ -1,33 +1,48 @@
 import {UsageError} from '../base/errors.ts'
-import {type FlagShape, flagTable, flagWord, isSecretFlag, nearest, shownFlag} from '../base/flag-words.ts'
+import {
+  type FlagShape,
+  flagTable,
+  flagWord,
+  isSecretFlag,
+  nearest,
+  shownFlag,
+} from '../base/flag-words.ts'
 import {cut, hasSecret, MASK, maskSecrets, quote} from '../base/secrets.ts'
 
 type ParseError = Error & {oclif?: unknown; args?: (string | {name: string})[]; flags?: string[]}
 
 /** Finds the first unknown flag, and words after a secret, which errors must not print. */
-function scan(argv: string[], flags: {[name: string]: FlagShape}): {unknown?: string; behindSecret: string[]} {
+function scan(
+  argv: string[],
+  flags: {[name: string]: FlagShape},
+): {unknown?: string; behindSecret: string[]} {
   const table = flagTable(flags)
   const behindSecret: string[] = []
   let secret = false
+
   for (let i = 0; i < argv.length && argv[i] !== '--'; i++) {
     const word = argv[i]!
     if (!/^-[^\d]/.test(word)) {
       if (secret) behindSecret.push(word)
       continue
     }
+
     const {written, attached} = flagWord(word)
     const flag = table.get(written)
     if (!flag) return {unknown: written, behindSecret}
+
     if (flag.type === 'option' && !attached) i++
     // A header can contain a secret, too: `-H Authorization:Bearer SECRET`.
     secret = isSecretFlag(flag.name) || hasSecret(argv[i] ?? '')
   }
+
   return {behindSecret}
 }
 
 /**
- * Converts parse errors of oclif, whose classes are not exported, into usage errors. An unknown flag is reported first
- * and without its value, because the secret in `--pasword SECRET` looks like an argument.
+ * Converts parse errors of oclif, whose classes are not exported, into usage errors. An unknown
+ * flag is reported first and without its value, because the secret in `--pasword SECRET` looks like
+ * an argument.
  */
 export function toUsageError(
   error: ParseError,
@@ -41,10 +56,17 @@ export function toUsageError(
   const {unknown, behindSecret} = scan(argv, flags)
   if (unknown !== undefined) {
     const near = nearest(unknown.replace(/^-+/, ''), Object.keys(flags))
-    return new UsageError(`unknown flag '${shownFlag(unknown)}'`, near ? `did you mean --${near}?` : help)
+    return new UsageError(
+      `unknown flag '${shownFlag(unknown)}'`,
+      near ? `did you mean --${near}?` : help,
+    )
   }
+
   const {detail, hint} = explained(error, help)
-  const shown = behindSecret.reduce((text, word) => text.replaceAll(quote(word), `"${MASK}"`), detail)
+  const shown = behindSecret.reduce(
+    (text, word) => text.replaceAll(quote(word), `"${MASK}"`),
+    detail,
+  )
   return new UsageError(shown, hint)
 }
 
@@ -54,11 +76,20 @@ function explained(error: ParseError, help: string): {detail: string; hint?: str
   if (typeof first === 'string') return {detail: `unexpected argument ${quote(first)}`, hint: help}
   if (first) return {detail: `required argument '${first.name}' not provided`, hint: help}
 
-  const missing = [...error.message.matchAll(/^\s*Missing required flag (\S+)$/gm)].map(([, name]) => `--${name}`)
-  if (missing.length > 0)
-    return {detail: `required flag${missing.length > 1 ? 's' : ''} ${missing.join(', ')} not provided`, hint: help}
+  const missing = [...error.message.matchAll(/^\s*Missing required flag (\S+)$/gm)].map(
+    ([, name]) => `--${name}`,
+  )
+  if (missing.length > 0) {
+    return {
+      detail: `required flag${missing.length > 1 ? 's' : ''} ${missing.join(', ')} not provided`,
+      hint: help,
+    }
+  }
 
   const [flag] = error.flags ?? []
   if (flag) return {detail: `unknown flag '${flagWord(flag).written}'`, hint: help}
-  return {detail: cut(maskSecrets(error.message.replace(/\nSee more help with --help$/, '')), 300), hint: help}
+  return {
+    detail: cut(maskSecrets(error.message.replace(/\nSee more help with --help$/, '')), 300),
+    hint: help,
+  }
 }

@@ -12,7 +12,11 @@ type Declared = {flags: Interfaces.FlagInput; args: Interfaces.ArgInput}
  * @returns the values of flags and arguments by their names
  * @throws UsageError
  */
-export async function parseWords(command: string, words: string[], {flags, args}: Declared): Promise<object> {
+export async function parseWords(
+  command: string,
+  words: string[],
+  {flags, args}: Declared,
+): Promise<object> {
   // oclif would read a missing argument from stdin.
   const declared = Object.entries(args).map(([name, arg]) => [name, {...arg, ignoreStdin: true}])
   try {

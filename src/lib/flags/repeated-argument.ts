@@ -1,7 +1,9 @@
 type Arg = {multiple?: boolean; required?: boolean}
 type Args = {[name: string]: Arg}
 
-/** The position of a repeatable argument after an optional one, which oclif refuses; otherwise -1. */
+/**
+ * The position of a repeatable argument after an optional one, which oclif refuses; otherwise -1.
+ */
 function positionOf(args: Args): number {
   const list = Object.values(args)
   const position = list.findIndex(({multiple}) => multiple)
@@ -20,8 +22,8 @@ export function acceptWords<O extends {args?: object}>(options: O): O {
 type Parsed = {args: object; raw: {type: string; input: string}[]}
 
 /**
- * Assigns one word to each argument, and the remaining words to the repeatable one. If there are too few, the last
- * arguments get none.
+ * Assigns one word to each argument, and the remaining words to the repeatable one. If there are
+ * too few, the last arguments get none.
  */
 export function assignWords(declared: object = {}, {args, raw}: Parsed): void {
   const position = positionOf(declared as Args)

@@ -1,15 +1,15 @@
 import {UsageError} from '../base/errors.ts'
 
 /**
- * A word of the command line from oclif's parser: the value of a flag, or an argument (unnamed if there may be
- * several).
+ * A word of the command line from oclif's parser: the value of a flag, or an argument (unnamed if
+ * there may be several).
  */
 type Token = {type: string; flag?: string; arg?: string; input: string}
 type Declared = Record<string, object>
 
 /**
- * Refuses empty values of a command's flags and arguments unless their declaration allows them; flags.ts explains the
- * rule.
+ * Refuses empty values of a command's flags and arguments unless their declaration allows them;
+ * flags.ts explains the rule.
  *
  * @throws UsageError that names the flag or argument
  */
@@ -17,7 +17,9 @@ export function refuseEmpty(raw: Token[], flags: Declared, args: Declared): void
   const last = Object.keys(args).at(-1)
   for (const {type, flag, arg = last, input} of raw) {
     const declared = type === 'flag' ? flags[flag!] : args[arg!]
-    if (input.trim() !== '' || !declared || 'mayBeEmpty' in declared || 'emptyIsNone' in declared) continue
+    if (input.trim() !== '' || !declared || 'mayBeEmpty' in declared || 'emptyIsNone' in declared) {
+      continue
+    }
     const name = type === 'flag' ? `--${flag}` : `the argument ${arg!.toUpperCase()}`
     throw emptyValue(name)
   }
@@ -33,7 +35,10 @@ export function dropEmpty(values: Record<string, unknown>, flags: Declared): voi
   }
 }
 
-/** The names of the flags on the command line, also of those with an empty value that `dropEmpty` removed. */
+/**
+ * The names of the flags on the command line, also of those with an empty value that `dropEmpty`
+ * removed.
+ */
 export const namesOfGiven = (raw: Token[]): Set<string> =>
   new Set(raw.flatMap(({type, flag}) => (type === 'flag' && flag ? [flag] : [])))
 
@@ -55,14 +60,21 @@ export const atMostOne = <N extends string>(names: readonly N[]): {[name in N]?:
  *
  * @throws UsageError that names the first two
  */
-export function refuseContradictions<F extends object>(flags: F, ...tables: Contradictions<NoInfer<F>>[]): void {
+export function refuseContradictions<F extends object>(
+  flags: F,
+  ...tables: Contradictions<NoInfer<F>>[]
+): void {
   const values = flags as {[name: string]: unknown}
   const isGiven = (name: string): boolean =>
     (values[name] !== undefined && values[name] !== false) ||
     (name.startsWith('no-') && values[name.slice(3)] === false)
-  for (const table of tables)
+
+  for (const table of tables) {
     for (const [flag, others] of Object.entries(table) as [string, readonly string[]][]) {
       const other = isGiven(flag) && others.find(isGiven)
-      if (other) throw new UsageError(`--${flag} and --${other} contradict each other`, 'give one of them')
+      if (other) {
+        throw new UsageError(`--${flag} and --${other} contradict each other`, 'give one of them')
+      }
     }
+  }
 }

@@ -7,11 +7,17 @@ import {parseJson} from '../base/json.ts'
  * @param name names it in errors
  * @throws CliError with the position and kind of the error
  */
-export function parseDocument(name: string, text: string, hint?: string, exitCode?: number): unknown {
+export function parseDocument(
+  name: string,
+  text: string,
+  hint?: string,
+  exitCode?: number,
+): unknown {
   const fail = (problem: string) => new CliError(`${name} ${problem}`, {hint, exitCode})
   if (text.trim() === '') throw fail('is empty')
   // JSON.parse takes seconds for millions of levels.
   if (isTooDeep(text)) throw fail(`is not JSON: ${jsonProblem(text)}`)
+
   try {
     return parseJson(text)
   } catch {
@@ -23,7 +29,10 @@ const SPACE = /[\t\n\r ]*/y
 const CHARACTERS = /[^"\\\u0000-\u001f]{1,65536}|\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y
 const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[Ee][+-]?\d+)?|true|false|null/y
 
-/** Finds the position where a text stops being JSON (RFC 8259), and whether a complete value precedes it. */
+/**
+ * Finds the position where a text stops being JSON (RFC 8259), and whether a complete value
+ * precedes it.
+ */
 function locate(text: string): {at: number; isComplete: boolean} {
   let at = 0
   const take = (pattern: RegExp) => {
@@ -32,56 +41,72 @@ function locate(text: string): {at: number; isComplete: boolean} {
     at += length ?? 0
     return length !== undefined
   }
+
   const sign = (wanted: string) => {
     take(SPACE)
     const isFound = text[at] === wanted
     if (isFound) at++
     return isFound
   }
+
   const string = () => {
     if (!sign('"')) return false
     while (take(CHARACTERS));
     return text[at] === '"' && sign('"')
   }
+
   const series = (end: string, item: () => boolean) => {
     if (sign(end)) return true
     do if (!item()) return false
     while (sign(','))
     return sign(end)
   }
+
   const value = (): boolean => {
     if (sign('{')) return series('}', () => string() && sign(':') && value())
     if (sign('[')) return series(']', value)
     return text[at] === '"' ? string() : take(SCALAR)
   }
+
   const isComplete = value()
   if (isComplete) take(SPACE)
   return {at, isComplete}
 }
 
-/** Describes a JSON error with its position. It quotes at most one character, because the text may be a secret. */
+/**
+ * Describes a JSON error with its position. It quotes at most one character, because the text may
+ * be a secret.
+ */
 export function jsonProblem(text: string): string {
   if (isTooDeep(text)) return `it is nested more than ${MAX_DEPTH} levels deep`
+
   const {at, isComplete} = locate(text)
   // Splitting would take gigabytes for a body of line breaks.
   let line = 1
   let start = 0
+
   for (let i = 0; i < at; i++) {
     if (text[i] !== '\n') continue
     line++
     start = i + 1
   }
+
   return `line ${line}, column ${at - start + 1}: ${describeJsonError(text, at, isComplete)}`
 }
 
-/** Describes the error at an offset. @param isComplete whether a complete document precedes it */
+/**
+ * Describes the error at an offset.
+ *
+ * @param isComplete whether a complete document precedes it
+ */
 export function describeJsonError(text: string, at = 0, isComplete = false): string {
   const found = text[at]
   if (found === undefined) return 'the text ends too early'
   if (text.startsWith('```', at)) return 'remove the lines with ``` around the JSON'
   if (/^(\/[/*]|#)/.test(text.slice(at, at + 2))) return 'remove the comment; JSON has none'
-  if (/[}\]]/.test(found) && /,\s*$/.test(text.slice(Math.max(0, at - 1000), at)))
+  if (/[}\]]/.test(found) && /,\s*$/.test(text.slice(Math.max(0, at - 1000), at))) {
     return `remove the comma before the ${found}`
+  }
   if (found === "'") return 'use double quotes'
   if (isComplete && /[{[]/.test(found)) return 'there is more than one JSON document'
   return `unexpected ${visible(found)}`
@@ -93,23 +118,33 @@ const visible = (character: string) =>
     ? JSON.stringify(character)
     : `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`
 
-/** Parsers recurse for each level, and some take minutes for millions of them. Real documents have far fewer. */
+/**
+ * Parsers recurse for each level, and some take minutes for millions of them. Real documents have
+ * far fewer.
+ */
 export const MAX_DEPTH = 200
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
-/** Whether JSON has more than MAX_DEPTH levels of objects and arrays. For other text, the result may be wrong. */
+/**
+ * Whether JSON has more than MAX_DEPTH levels of objects and arrays. For other text, the result may
+ * be wrong.
+ */
 export function isTooDeep(json: string): boolean {
   let depth = 0
   for (let i = 0; i < json.length; i++) {
     const code = json.charCodeAt(i)
     if (code === QUOTE) {
-      while (++i < json.length && json.charCodeAt(i) !== QUOTE) if (json.charCodeAt(i) === BACKSLASH) i++
+      while (++i < json.length && json.charCodeAt(i) !== QUOTE) {
+        if (json.charCodeAt(i) === BACKSLASH) i++
+      }
     } else if ((code | 0x20) === 0x7b) {
       // { or [
       if (++depth > MAX_DEPTH) return true
-    } else if ((code | 0x20) === 0x7d) depth--
+    } else if ((code | 0x20) === 0x7d) {
+      depth--
+    }
   }
   return false
 }

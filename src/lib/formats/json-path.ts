@@ -15,14 +15,17 @@ function toStep([, index, quoted, name]: RegExpMatchArray): PathStep {
 }
 
 /**
- * Compiles a path into a JSON document, such as `.order.items[0].sku`, `.items[*].price` or `["odd name"].x`, to a
- * function that returns the values there. `[-1]` is the last element. A leading `$` is allowed, and the first dot is
- * optional.
+ * Compiles a path into a JSON document, such as `.order.items[0].sku`, `.items[*].price` or
+ * `["odd name"].x`, to a function that returns the values there. `[-1]` is the last element. A
+ * leading `$` is allowed, and the first dot is optional.
  *
  * @param where the flag, for errors
  * @throws UsageError for an invalid path
  */
-export function compileJsonPath(path: string, where = '--json-path'): (document: unknown) => unknown[] {
+export function compileJsonPath(
+  path: string,
+  where = '--json-path',
+): (document: unknown) => unknown[] {
   const steps = parseJsonPath(path, where)
   return (document) => followPath(document, steps)
 }
@@ -36,11 +39,13 @@ export function parseJsonPath(path: string, where: string): PathStep[] {
   const text = /^[.[]|^$/.test(rest) ? rest : `.${rest}`
   const pieces = [...text.matchAll(STEP)]
   const end = pieces.reduce((length, [piece]) => length + piece.length, 0)
-  if (end < text.length)
+  if (end < text.length) {
     throw new UsageError(
       `${where}: ${JSON.stringify(path)} is not a valid path, at ${JSON.stringify(text.slice(end))}`,
       'valid paths: .order.items[0].sku, .items[*].price, ["odd name"].x',
     )
+  }
+
   return pieces.map(toStep)
 }
 

@@ -1,4 +1,13 @@
-import {type Alias, type Document, isAlias, isMap, isScalar, isSeq, type Node, type Pair} from 'yaml'
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  type Node,
+  type Pair,
+} from 'yaml'
 
 /** Number of values that aliases may repeat. Ten short lines can describe billions of them. */
 const MAX_REPEATED = 1_000_000
@@ -13,8 +22,9 @@ type Anchor = {
 }
 
 /**
- * Replaces all aliases with the nodes that they refer to, and reports duplicate keys. This takes one pass over the
- * document: the library searches the whole document for each alias, and the whole mapping for each key.
+ * Replaces all aliases with the nodes that they refer to, and reports duplicate keys. This takes
+ * one pass over the document: the library searches the whole document for each alias, and the whole
+ * mapping for each key.
  */
 export function replaceAliases(document: Document.Parsed, fault: Fault): void {
   const anchors = new Map<string, Anchor>()
@@ -23,6 +33,7 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
   const targetOf = (alias: Alias): Anchor | undefined => {
     const anchor = anchors.get(alias.source)
     if (anchor?.size !== undefined) return anchor
+
     // The name is not shown, because it may be a password without quotes.
     const problem = anchor
       ? 'this alias contains itself'
@@ -30,29 +41,39 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
     fault(alias.range?.[0] ?? 0, problem)
     return undefined
   }
-  /** Visits a node and its children. Returns the node that replaces it, and the number of values in it. */
+
+  /**
+   * Visits a node and its children. Returns the node that replaces it, and the number of values in
+   * it.
+   */
   const visit = <T>(node: T): {node: T; size: number} => {
     if (isAlias(node)) {
       const target = targetOf(node)
       repeated += target?.size ?? 0
       return {node: (target?.node ?? node) as T, size: target?.size ?? 1}
     }
+
     if (!isScalar(node) && !isMap(node) && !isSeq(node)) return {node, size: 1}
     const anchor: Anchor = {node}
     if (node.anchor) anchors.set(node.anchor, anchor)
+
     let size = 1
     const replace = (child: unknown) => {
       const result = visit(child)
       size += result.size
       return result.node
     }
+
     if (isMap(node)) {
       for (const pair of node.items) {
         pair.key = replace(pair.key)
         pair.value = replace(pair.value)
       }
       checkUnique(node.items, fault)
-    } else if (isSeq(node)) node.items = node.items.map(replace)
+    } else if (isSeq(node)) {
+      node.items = node.items.map(replace)
+    }
+
     anchor.size = size
     return {node, size}
   }

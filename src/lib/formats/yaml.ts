@@ -28,7 +28,10 @@ class TooDeep extends Error {
   }
 }
 
-/** Stops at MAX_DEPTH levels. The parser's stack has an entry for each level, and one for the document. */
+/**
+ * Stops at MAX_DEPTH levels. The parser's stack has an entry for each level, and one for the
+ * document.
+ */
 class LimitedParser extends Parser {
   override *next(source: string) {
     yield* super.next(source)
@@ -41,38 +44,60 @@ type Options = ParseOptions & DocumentOptions & SchemaOptions & {prettyErrors: f
 /** Like parseYamlDocuments, for a file with a single document. */
 export function parseYaml(text: string, options: Options): Document.Parsed {
   const [document, second] = parseYamlDocuments(text, options)
-  if (second) document!.errors.push(problem(second.range[0], 'there is more than one YAML document', 'MULTIPLE_DOCS'))
+  if (second) {
+    document!.errors.push(
+      problem(second.range[0], 'there is more than one YAML document', 'MULTIPLE_DOCS'),
+    )
+  }
   return document!
 }
 
 /**
- * Like the library's parseAllDocuments, but safe for any text: deep nesting and aliases cannot exhaust the stack or
- * memory, or take minutes. These errors, and Markdown code fences, are added to `errors`. Aliases are replaced by their
- * values.
+ * Like the library's parseAllDocuments, but safe for any text: deep nesting and aliases cannot
+ * exhaust the stack or memory, or take minutes. These errors, and Markdown code fences, are added
+ * to `errors`. Aliases are replaced by their values.
  *
  * @returns at least one document
  */
 function parseYamlDocuments(written: string, options: Options): Document.Parsed[] {
-  // The library does not support a single CR as the end of a line, nor joined files with byte order marks or JSON.
+  // The library does not support a single CR as the end of a line, nor joined files with byte order
+  // marks or JSON.
   const text = written
     .replace(/\r(?!\n)/g, '\n')
     .replace(/^\uFEFF/gm, '')
     .replace(BETWEEN_OBJECTS, `}$1${SEPARATOR}{`)
   const fence = text.search(/\S/)
-  if (text.startsWith('```', fence)) return [failed(fence, 'remove the lines with ``` around the YAML')]
+  if (text.startsWith('```', fence)) {
+    return [failed(fence, 'remove the lines with ``` around the YAML')]
+  }
+
   // Columns in errors do not count the inserted separator.
   const addLine = (start: number) =>
-    options.lineCounter?.addNewLine(text.startsWith(SEPARATOR, start) ? start + SEPARATOR.length : start)
+    options.lineCounter?.addNewLine(
+      text.startsWith(SEPARATOR, start) ? start + SEPARATOR.length : start,
+    )
   const parser = new LimitedParser(addLine)
+
   try {
     const composer = new Composer({...options, uniqueKeys: false})
-    const documents = [...composer.compose(parser.parse(text), true, text.length)] as Document.Parsed[]
+    const documents = [
+      ...composer.compose(parser.parse(text), true, text.length),
+    ] as Document.Parsed[]
+
     for (const document of documents) {
-      for (const error of document.errors) if (NEEDS_QUOTES.includes(error.code)) error.message += '; put it in quotes'
+      for (const error of document.errors) {
+        if (NEEDS_QUOTES.includes(error.code)) error.message += '; put it in quotes'
+      }
+
       replaceAliases(document, (at, message) => document.errors.push(problem(at, message)))
       const space = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
-      if (space >= 0) document.errors.unshift(problem(space, 'replace the no-break space here by an ordinary one'))
+      if (space >= 0) {
+        document.errors.unshift(
+          problem(space, 'replace the no-break space here by an ordinary one'),
+        )
+      }
     }
+
     return documents
   } catch (error) {
     if (!(error instanceof TooDeep)) throw error
@@ -81,8 +106,8 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
 }
 
 /**
- * Matches the end of a JSON object and the start of the next one, as in the joined output of several commands. Within a
- * document, they are separated by a comma.
+ * Matches the end of a JSON object and the start of the next one, as in the joined output of
+ * several commands. Within a document, they are separated by a comma.
  */
 const BETWEEN_OBJECTS = /\}(\s*\n)\{/g
 /** Starts a document. People write a space or a line end instead of the tab. */
@@ -112,8 +137,9 @@ export type YamlEntry = YamlValue & {key: string; keyAt: number}
 const MAX_SHOWN = 10
 
 /**
- * A YAML document that collects errors, so that one run reports all of them. Values are read as written (YAML's
- * failsafe schema): `010`, `1e6` and `no` mean the same as for a flag. Anchors and aliases work.
+ * A YAML document that collects errors, so that one run reports all of them. Values are read as
+ * written (YAML's failsafe schema): `010`, `1e6` and `no` mean the same as for a flag. Anchors and
+ * aliases work.
  */
 export class YamlDocument {
   private readonly lines = new LineCounter()
@@ -129,13 +155,23 @@ export class YamlDocument {
    * @param hint where the format is described
    * @param parse parseYamlDocuments for a file with several documents
    */
-  constructor(text: string, file: string, hint: string, parse: (text: string, options: Options) => Parsed = parseYaml) {
+  constructor(
+    text: string,
+    file: string,
+    hint: string,
+    parse: (text: string, options: Options) => Parsed = parseYaml,
+  ) {
     this.written = text
     this.file = file
     this.hint = hint
-    this.documents = [parse(text, {schema: 'failsafe', lineCounter: this.lines, prettyErrors: false})].flat()
-    for (const {errors} of this.documents)
+    this.documents = [
+      parse(text, {schema: 'failsafe', lineCounter: this.lines, prettyErrors: false}),
+    ].flat()
+
+    for (const {errors} of this.documents) {
       for (const {pos, message} of errors) this.fault(pos[0], `not YAML: ${withoutQuotes(message)}`)
+    }
+
     this.throwFaults()
   }
 
@@ -184,8 +220,8 @@ export class YamlDocument {
   }
 
   /**
-   * Returns the entries of a mapping, including those that it merges (`<<: *base`). If the value is not a mapping, adds
-   * an error and returns none.
+   * Returns the entries of a mapping, including those that it merges (`<<: *base`). If the value is
+   * not a mapping, adds an error and returns none.
    *
    * @param what names the mapping
    */
@@ -195,17 +231,31 @@ export class YamlDocument {
       this.fault(at, `${what} is written as lines of NAME: VALUE`)
       return entries
     }
+
     const merged: YamlValue[] = []
     for (const {key: keyNode, value} of node.items) {
       const keyAt = keyNode.range?.[0] ?? at
       const key = isScalar(keyNode) ? String(keyNode.value) : ''
-      const entry = {key, keyAt, node: value, at: isEmpty(value) ? keyAt : (value?.range?.[0] ?? keyAt)}
+      const entry = {
+        key,
+        keyAt,
+        node: value,
+        at: isEmpty(value) ? keyAt : (value?.range?.[0] ?? keyAt),
+      }
+
       if (key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN') merged.push(entry)
       else entries.set(key, entry)
     }
+
     // An earlier mapping in the list has precedence.
-    for (const base of merged.flatMap((entry) => (this.isList(entry) ? this.items(entry, '<<') : [entry])))
-      for (const [key, entry] of this.entries(base, 'what << merges')) if (!entries.has(key)) entries.set(key, entry)
+    for (const base of merged.flatMap((entry) =>
+      this.isList(entry) ? this.items(entry, '<<') : [entry],
+    )) {
+      for (const [key, entry] of this.entries(base, 'what << merges')) {
+        if (!entries.has(key)) entries.set(key, entry)
+      }
+    }
+
     return entries
   }
 
@@ -215,9 +265,13 @@ export class YamlDocument {
    * @param example a valid list; without one, the list may be empty
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
-    if (!isSeq<Node | null>(node)) this.fault(at, `${name} is a list, for example ${example ?? '[a, b]'}`)
-    else if (node.items.length === 0 && example) this.fault(at, `${name} is empty`)
-    else return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
+    if (!isSeq<Node | null>(node)) {
+      this.fault(at, `${name} is a list, for example ${example ?? '[a, b]'}`)
+    } else if (node.items.length === 0 && example) {
+      this.fault(at, `${name} is empty`)
+    } else {
+      return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
+    }
     return []
   }
 
@@ -231,7 +285,10 @@ export class YamlDocument {
 
   /** Whether the value is missing, `null` or `~`. These words in quotes are texts. */
   isNull({node}: YamlValue): boolean {
-    return node === null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/i.test(String(node.value)))
+    return (
+      node === null ||
+      (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/i.test(String(node.value)))
+    )
   }
 
   /** Whether the value is missing or an empty text. */
@@ -239,16 +296,24 @@ export class YamlDocument {
     return isEmpty(node)
   }
 
-  /** Returns the text of a single value. For any other value, adds an error and returns undefined. */
+  /**
+   * Returns the text of a single value. For any other value, adds an error and returns undefined.
+   */
   text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
     const tag = node?.tag
-    if (isSeq(node)) this.fault(at, `${name} is one value, not a list`)
-    else if (isMap(node)) this.fault(at, `${name} is one value, not a mapping`)
-    else if (tag && /^!./.test(tag)) this.fault(at, `${name}: the tag ${tag} is not supported`)
-    else if (isScalar(node) && node.type === 'BLOCK_FOLDED' && node.value === '')
+    if (isSeq(node)) {
+      this.fault(at, `${name} is one value, not a list`)
+    } else if (isMap(node)) {
+      this.fault(at, `${name} is one value, not a mapping`)
+    } else if (tag && /^!./.test(tag)) {
+      this.fault(at, `${name}: the tag ${tag} is not supported`)
+    } else if (isScalar(node) && node.type === 'BLOCK_FOLDED' && node.value === '') {
       this.fault(at, `${name}: put ">" in quotes; without them, it begins a text of several lines`)
-    else if (!isScalar(node) || (!mayBeEmpty && String(node.value).trim() === '')) this.fault(at, `${name} is empty`)
-    else return String(node.value)
+    } else if (!isScalar(node) || (!mayBeEmpty && String(node.value).trim() === '')) {
+      this.fault(at, `${name} is empty`)
+    } else {
+      return String(node.value)
+    }
     return undefined
   }
 
@@ -257,8 +322,12 @@ export class YamlDocument {
     const text = this.text(value, name)
     const found = known.find((one) => one === text)
     if (found || text === undefined) return found
+
     const near = nearest(text, [...known])
-    this.fault(value.at, `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${list(known)}`}`)
+    this.fault(
+      value.at,
+      `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${list(known)}`}`,
+    )
     return undefined
   }
 
@@ -268,7 +337,12 @@ export class YamlDocument {
    * @param what the owner of the keys: `a stage`
    * @param others describes the known keys, if there are not too many
    */
-  checkKeys(entries: Map<string, YamlEntry>, known: readonly string[], what: string, others = list(known)): void {
+  checkKeys(
+    entries: Map<string, YamlEntry>,
+    known: readonly string[],
+    what: string,
+    others = list(known),
+  ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
       const near = nearest(key, [...known])
@@ -277,18 +351,25 @@ export class YamlDocument {
     }
   }
 
-  /** Adds an error for each duplicate name. @param what the kind of the named things: `stages` */
+  /**
+   * Adds an error for each duplicate name.
+   *
+   * @param what the kind of the named things: `stages`
+   */
   checkNames(named: {name: string; at: number}[], what: string): void {
     const seen = new Set<string>()
     for (const {name, at} of named) {
-      if (seen.has(name)) this.fault(at, `two ${what} are called ${quote(name)}; give one another name`)
+      if (seen.has(name)) {
+        this.fault(at, `two ${what} are called ${quote(name)}; give one another name`)
+      }
       seen.add(name)
     }
   }
 }
 
 /** Removes quotations of the file from an error of the library, because they may be secrets. */
-const withoutQuotes = (message: string) => message.split(': ', 1)[0]!.replace(/^The .* tag/s, 'the tag')
+const withoutQuotes = (message: string) =>
+  message.split(': ', 1)[0]!.replace(/^The .* tag/s, 'the tag')
 
 function isJson(text: string): boolean {
   try {
@@ -316,30 +397,46 @@ export type YamlFlag = {
   parse: (text: string, context: object, options: object) => Promise<unknown>
 }
 
-/** Returns the value of a field that corresponds to a flag. If it is invalid, adds an error and returns undefined. */
-export async function flagValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
+/**
+ * Returns the value of a field that corresponds to a flag. If it is invalid, adds an error and
+ * returns undefined.
+ */
+export async function flagValue(
+  document: YamlDocument,
+  field: YamlEntry,
+  flag: YamlFlag,
+): Promise<unknown> {
   const {key} = field
   if (flag.multiple) {
     const items = document.isList(field) ? document.items(field, key, '[a, b]') : [field]
-    const values = await Promise.all(items.map((item) => oneValue(document, {...field, ...item}, flag)))
+    const values = await Promise.all(
+      items.map((item) => oneValue(document, {...field, ...item}, flag)),
+    )
     return values.length > 0 && values.every((value) => value !== undefined) ? values : undefined
   }
   return oneValue(document, field, flag)
 }
 
-async function oneValue(document: YamlDocument, field: YamlEntry, flag: YamlFlag): Promise<unknown> {
+async function oneValue(
+  document: YamlDocument,
+  field: YamlEntry,
+  flag: YamlFlag,
+): Promise<unknown> {
   const {key, at} = field
   const text = document.text(field, key)
   if (text === undefined) return undefined
+
   if (flag.type === 'boolean') {
     if (text === 'true' || text === 'false') return text === 'true'
     document.fault(at, `${key}: ${quote(text)} is neither true nor false`)
     return undefined
   }
+
   if (flag.options && !flag.options.includes(text)) {
     document.fault(at, `${key}: ${quote(text)} is none of ${list(flag.options)}`)
     return undefined
   }
+
   try {
     return await flag.parse(text, {}, {...flag, name: key})
   } catch (error) {
@@ -357,7 +454,8 @@ const inFields = ({detail, hint}: UsageError) =>
     .replaceAll(/(^|[\s(])--(?=[a-z])/g, '$1')
 
 /**
- * Returns the result of `make`. If the fields contradict each other, adds an error and returns undefined.
+ * Returns the result of `make`. If the fields contradict each other, adds an error and returns
+ * undefined.
  *
  * @param fields by flag name
  * @param at the offset of the mapping

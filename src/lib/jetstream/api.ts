@@ -9,17 +9,26 @@ import {goDuration} from '../output/human.ts'
 import {collectPages, type Listing} from './pages.ts'
 
 /**
- * Requests that are sent again if no response arrives: a stream without a leader never responds, and a cluster
- * that has just started can lose the response about a new stream or consumer. Creating one again leaves it unchanged.
+ * Requests that are sent again if no response arrives: a stream without a leader never responds,
+ * and a cluster that has just started can lose the response about a new stream or consumer.
+ * Creating one again leaves it unchanged.
  */
-const IDEMPOTENT = /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
+const IDEMPOTENT =
+  /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
 const REPEAT_MS = 1500
-/** Other requests that have the same result when they are repeated. They are repeated only after a temporary error. */
-const REPEATABLE = /^(STREAM\.(UPDATE|DELETE|PURGE|LIST)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
+/**
+ * Other requests that have the same result when they are repeated. They are repeated only after a
+ * temporary error.
+ */
+const REPEATABLE =
+  /^(STREAM\.(UPDATE|DELETE|PURGE|LIST)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
 const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
 /** Time between two requests if the server reports a temporary error. */
 const PAUSE_MS = 100
-/** How long a stream may be without a leader: a cluster elects one within 9 s after it last heard from the old one. */
+/**
+ * How long a stream may be without a leader: a cluster elects one within 9 s after it last heard
+ * from the old one.
+ */
 export const ELECTION_MS = 10_000
 
 /** A request that the server refused. The subject has no API prefix. */
@@ -27,7 +36,8 @@ export type RefusedRequest = {api: JetStreamApi; subject: string; payload?: obje
 const refused = new WeakMap<ApiError, RefusedRequest>()
 
 /** The request that caused an error of `JetStreamApi.request`. */
-export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined => refused.get(error)
+export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined =>
+  refused.get(error)
 
 /** An object as the server sent it, including fields that are unknown here. */
 export type Json = {[field: string]: unknown}
@@ -56,12 +66,13 @@ export class JetStreamApi {
   }
 
   /**
-   * Sends a request and returns the response. During an election, the request is repeated if that is safe.
+   * Sends a request and returns the response. During an election, the request is repeated if that
+   * is safe.
    *
    * @param subject without the prefix: `STREAM.INFO.ORDERS`
    * @param canRepeat whether to send it again if no response arrives
-   * @throws ApiError if the server refuses; CliError if the request is not permitted (4), if there is no response (6,
-   *   7), or if the response is not a JSON object
+   * @throws ApiError if the server refuses; CliError if the request is not permitted (4), if there
+   *   is no response (6, 7), or if the response is not a JSON object
    */
   async request<T extends object = Json>(
     subject: string,
@@ -77,18 +88,25 @@ export class JetStreamApi {
         return read(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
         if (error instanceof ApiError) refused.set(error, {api: this, subject, payload})
-        // An earlier attempt may have succeeded: a server without contact to the leader can report an error although
-        // the leader deletes the stream or consumer.
+        // An earlier attempt may have succeeded: a server without contact to the leader can report
+        // an error although the leader deletes the stream or consumer.
         if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
         if (!isTemporary(error)) throw temporary && !(error instanceof ApiError) ? temporary : error
-        if (!(canRepeat || REPEATABLE.test(subject)) || performance.now() + PAUSE_MS >= end) throw error
+        if (!(canRepeat || REPEATABLE.test(subject)) || performance.now() + PAUSE_MS >= end) {
+          throw error
+        }
+
         temporary = error
         await delay(PAUSE_MS)
       }
     }
   }
 
-  /** Sends a request and returns the response, whatever it contains. @throws as `request` if there is no response */
+  /**
+   * Sends a request and returns the response, whatever it contains.
+   *
+   * @throws as `request` if there is no response
+   */
   async ask(
     subject: string,
     payload?: object,
@@ -96,10 +114,12 @@ export class JetStreamApi {
     canRepeat = IDEMPOTENT.test(subject),
   ): Promise<Msg> {
     const full = `${this.prefix}.${subject}`
-    if (Buffer.byteLength(full) > MAX_SUBJECT_LENGTH)
+    if (Buffer.byteLength(full) > MAX_SUBJECT_LENGTH) {
       throw new UsageError(
         `a name or subject is too long: ${quote(subject)} is longer than ${MAX_SUBJECT_LENGTH} bytes`,
       )
+    }
+
     const body = payload === undefined ? '' : toJson(payload)
     const send = (remaining: number) => this.connection.request(full, body, {timeout: remaining})
     try {
@@ -109,7 +129,11 @@ export class JetStreamApi {
     }
   }
 
-  /** Reads all pages of a listing. @param key the field with the entries: `streams` */
+  /**
+   * Reads all pages of a listing.
+   *
+   * @param key the field with the entries: `streams`
+   */
   list<T>(subject: string, key: string, payload: object = {}): Promise<Listing<T>> {
     return collectPages<T>((offset) => this.request(subject, {...payload, offset}), key)
   }
@@ -122,6 +146,7 @@ export class JetStreamApi {
       const {message, hint, exitCode} = describeError(cause)
       return new CliError(message, {hint, exitCode, cause: error})
     }
+
     if (names.includes('NoResponders')) {
       return new CliError(`JetStream is not available: nothing answers on ${this.prefix}`, {
         exitCode: ExitCode.NoResponders,
@@ -136,12 +161,16 @@ export class JetStreamApi {
         cause: error,
       })
     }
+
     return error
   }
 }
 
 /** Repeats a request and returns the first response. */
-async function sendRepeatedly(send: (timeout: number) => Promise<Msg>, timeout: number): Promise<Msg> {
+async function sendRepeatedly(
+  send: (timeout: number) => Promise<Msg>,
+  timeout: number,
+): Promise<Msg> {
   const end = performance.now() + timeout
   let timer: NodeJS.Timeout | undefined
   try {
@@ -159,24 +188,35 @@ async function sendRepeatedly(send: (timeout: number) => Promise<Msg>, timeout: 
 }
 
 /** The domain in the prefix of an API; undefined without one. */
-export const readDomain = (prefix: string): string | undefined => /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
+export const readDomain = (prefix: string): string | undefined =>
+  /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
 
 export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-  return new JetStreamApi(connection, {domain: domain?.value, prefix: prefix?.value, timeout: timeout.value})
+  return new JetStreamApi(connection, {
+    domain: domain?.value,
+    prefix: prefix?.value,
+    timeout: timeout.value,
+  })
 }
 
 /**
- * @throws CliError that describes a response other than a JSON object, which can come from a wrong import or a proxy
+ * @throws CliError that describes a response other than a JSON object, which can come from a wrong
+ *   import or a proxy
  */
 function read(reply: Msg, subject: string): Json {
   const status = reply.headers?.code
   const answer = tryJson(reply.string())
   if (answer === undefined) {
-    const said = status ? `status ${status} ${reply.headers?.description ?? ''}`.trim() : 'something that is not JSON'
+    const said = status
+      ? `status ${status} ${reply.headers?.description ?? ''}`.trim()
+      : 'something that is not JSON'
     throw new CliError(`cannot read the answer to ${subject}: it is ${said}`)
   }
-  if (!isObject(answer)) throw new CliError(`cannot read the answer to ${subject}: it is not a JSON object`)
+
+  if (!isObject(answer)) {
+    throw new CliError(`cannot read the answer to ${subject}: it is not a JSON object`)
+  }
   if (isObject(answer.error)) throw new ApiError(answer.error)
   if (answer.error) throw new ApiError({description: String(answer.error)})
   return answer
@@ -205,7 +245,8 @@ const RESTORE_FAILED = 10062
 
 const HINTS: Record<number, string> = {
   10005: 'too few servers are available: choose fewer --replicas, or other tags',
-  10008: 'the cluster has no JetStream leader: most of its servers are down or cannot reach each other',
+  10008:
+    'the cluster has no JetStream leader: most of its servers are down or cannot reach each other',
   10039: 'JetStream must be enabled for this account in the configuration of the server',
   10065: '--mirror or --source copies the messages of another stream',
   10076: 'start the server with --jetstream, or a jetstream {} block in its configuration',
@@ -217,7 +258,10 @@ export class ApiError extends CliError {
   readonly code: number
   /** The specific error, such as 10059; 0 if unknown. */
   readonly errCode: number
-  /** The error code of the cause of a failed restore, which is only in the description; otherwise `errCode`. */
+  /**
+   * The error code of the cause of a failed restore, which is only in the description; otherwise
+   * `errCode`.
+   */
   readonly causeCode: number
   readonly description: string
 
@@ -225,9 +269,17 @@ export class ApiError extends CliError {
     const code = Number(error.code) || 0
     const errCode = Number(error.err_code) || 0
     const description =
-      typeof error.description === 'string' && error.description ? error.description : 'unknown JetStream error'
-    const causeCode = errCode === RESTORE_FAILED ? Number(/\((\d{5})\)$/.exec(description)?.[1] ?? errCode) : errCode
-    super(`${description} (${errCode || code})`, {exitCode: exitCodeOf(code, causeCode), hint: HINTS[causeCode]})
+      typeof error.description === 'string' && error.description
+        ? error.description
+        : 'unknown JetStream error'
+    const causeCode =
+      errCode === RESTORE_FAILED
+        ? Number(/\((\d{5})\)$/.exec(description)?.[1] ?? errCode)
+        : errCode
+    super(`${description} (${errCode || code})`, {
+      exitCode: exitCodeOf(code, causeCode),
+      hint: HINTS[causeCode],
+    })
     this.code = code
     this.errCode = errCode
     this.causeCode = causeCode
@@ -245,22 +297,25 @@ function exitCodeOf(code: number, errCode: number): number {
 }
 
 /**
- * "JetStream system temporarily unavailable", "cannot handle request", "too many requests", and "too many inflight" of
- * batches.
+ * "JetStream system temporarily unavailable", "cannot handle request", "too many requests", and
+ * "too many inflight" of batches.
  */
 const TEMPORARY = new Set([10008, 10009, 10167, 10210, 10211])
 
 /**
- * Whether the same request can succeed soon. A leader that loses its role sends a description without an error code.
+ * Whether the same request can succeed soon. A leader that loses its role sends a description
+ * without an error code.
  */
 export const isTemporary = (error: unknown): boolean =>
-  error instanceof ApiError && (TEMPORARY.has(error.errCode) || (error.code === 503 && error.errCode === 0))
+  error instanceof ApiError &&
+  (TEMPORARY.has(error.errCode) || (error.code === 503 && error.errCode === 0))
 
 /** Whether all servers of a stream or consumer are down. */
 export const isOffline = (error: unknown): boolean =>
   error instanceof ApiError && [10118, 10119].includes(error.errCode)
 
-export const isNotFound = (error: unknown): boolean => error instanceof ApiError && error.code === 404
+export const isNotFound = (error: unknown): boolean =>
+  error instanceof ApiError && error.code === 404
 
 const undefinedIf =
   (isExpected: (error: unknown) => boolean) =>
@@ -274,13 +329,18 @@ const undefinedIf =
 export const ifFound = undefinedIf(isNotFound)
 /** Resolves to undefined if the user lacks a permission. */
 export const ifPermitted = undefinedIf(isDenied)
-/** Resolves to undefined if the user lacks a permission, or all servers of the stream or consumer are down. */
+/**
+ * Resolves to undefined if the user lacks a permission, or all servers of the stream or consumer
+ * are down.
+ */
 export const ifAvailable = undefinedIf((error) => isDenied(error) || isOffline(error))
 
 /**
- * Whether a message had a wrong expected sequence. 10164 means that another write to the subject is being replicated.
+ * Whether a message had a wrong expected sequence. 10164 means that another write to the subject is
+ * being replicated.
  */
-export const isWrongSequence = (error: unknown) => error instanceof ApiError && [10071, 10164].includes(error.errCode)
+export const isWrongSequence = (error: unknown) =>
+  error instanceof ApiError && [10071, 10164].includes(error.errCode)
 
 /** Adds a prefix to error messages: `could not create Stream: …`. */
 export function explainFailure<T>(what: string, work: Promise<T>): Promise<T> {

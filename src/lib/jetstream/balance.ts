@@ -8,12 +8,21 @@ import {type ClusterInfo, listPeers, type RaftGroup, stepDown} from './cluster-i
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
 /** Moves the leader of `name` to another server. */
 type Move = {name: string; from: string; to: string}
-/** The number of leaders per server of a cluster, and the moves that distribute them evenly, by server. */
-export type LeaderPlan = {cluster: string; leaders: Map<string, number>; target: number; moves: Move[]}
+/**
+ * The number of leaders per server of a cluster, and the moves that distribute them evenly, by
+ * server.
+ */
+export type LeaderPlan = {
+  cluster: string
+  leaders: Map<string, number>
+  target: number
+  moves: Move[]
+}
 
 /**
- * Plans how to distribute leaders evenly across the servers of each cluster. A leader is only moved to a healthy
- * replica on a server with at least two leaders fewer, so that a balanced cluster has no moves.
+ * Plans how to distribute leaders evenly across the servers of each cluster. A leader is only moved
+ * to a healthy replica on a server with at least two leaders fewer, so that a balanced cluster has
+ * no moves.
  */
 export function planBalance(members: BalanceMember[]): LeaderPlan[] {
   const clusters = new Map<string, BalanceMember[]>()
@@ -26,11 +35,16 @@ export function planBalance(members: BalanceMember[]): LeaderPlan[] {
 
 function planCluster(cluster: string, members: BalanceMember[]): LeaderPlan {
   const counts = new Map<string, number>()
-  for (const {cluster: info} of members)
-    for (const name of [info!.leader!, ...listPeers(info).map((peer) => peer.name)]) counts.set(name, 0)
+  for (const {cluster: info} of members) {
+    for (const name of [info!.leader!, ...listPeers(info).map((peer) => peer.name)]) {
+      counts.set(name, 0)
+    }
+  }
+
   const add = (server: string, change: number) => counts.set(server, counts.get(server)! + change)
   for (const {cluster: info} of members) add(info!.leader!, 1)
   const leaders = new Map(counts)
+
   const unmoved = new Map(members.map((member) => [member.name, member]))
   const moves: Move[] = []
   for (let move = bestMove(unmoved, counts); move; move = bestMove(unmoved, counts)) {
@@ -39,12 +53,16 @@ function planCluster(cluster: string, members: BalanceMember[]): LeaderPlan {
     unmoved.delete(move.name)
     moves.push(move)
   }
+
   const servers = [...leaders.keys()]
   moves.sort((a, b) => servers.indexOf(a.from) - servers.indexOf(b.from))
   return {cluster, leaders, target: Math.ceil(members.length / counts.size), moves}
 }
 
-function bestMove(unmoved: Map<string, BalanceMember>, counts: Map<string, number>): Move | undefined {
+function bestMove(
+  unmoved: Map<string, BalanceMember>,
+  counts: Map<string, number>,
+): Move | undefined {
   let best: Move | undefined
   let bestGain = 1
   for (const {name, cluster} of unmoved.values()) {
@@ -56,12 +74,17 @@ function bestMove(unmoved: Map<string, BalanceMember>, counts: Map<string, numbe
       bestGain = gain
     }
   }
+
   return best
 }
 
 export type Balance = {balanced: Move[]; failed: (Move & {error: string})[]}
 
-/** Distributes leaders evenly across the servers of each cluster. @throws CliError if none is clustered */
+/**
+ * Distributes leaders evenly across the servers of each cluster.
+ *
+ * @throws CliError if none is clustered
+ */
 export async function balance(
   api: JetStreamApi,
   members: BalanceMember[],
@@ -69,20 +92,27 @@ export async function balance(
   groupOf: (name: string) => RaftGroup,
   {notice, warn}: {notice: (text: string) => void; warn: (text: string) => void},
 ): Promise<Balance> {
-  if (members.length > 0 && members.every(({cluster}) => !cluster?.name))
+  if (members.length > 0 && members.every(({cluster}) => !cluster?.name)) {
     throw new CliError(`the ${kind}s are not clustered`)
+  }
+
   const result: Balance = {balanced: [], failed: []}
   for (const plan of planBalance(members)) {
     for (const line of describePlan(plan)) notice(line)
     let server: string | undefined
     for (const move of plan.moves) {
       const {name, from, to} = move
-      if (from !== server)
-        notice(`Rebalancing server '${from}' with offset of ${plan.leaders.get(from)! - plan.target}`)
+      if (from !== server) {
+        notice(
+          `Rebalancing server '${from}' with offset of ${plan.leaders.get(from)! - plan.target}`,
+        )
+      }
+
       server = from
       notice(`Moving ${name} to available server in cluster ${plan.cluster}`)
       const requesting = () =>
         `Requesting leader '${from}' step down for ${kind} '${name}'. New preferred leader is ${to}.`
+
       try {
         await stepDown(api, {...groupOf(name), requesting}, {preferred: to, notice})
         notice(`Successful step down for ${kind} '${name}'`)
@@ -94,6 +124,7 @@ export async function balance(
       }
     }
   }
+
   return result
 }
 
@@ -109,7 +140,8 @@ export const describePlan = ({cluster, leaders, target}: LeaderPlan): string[] =
   `Found cluster ${cluster} with a balanced distribution of ${target}`,
   `Cluster ${cluster} has ${leaders.size} available peers`,
   ...[...leaders].map(
-    ([name, count]) => `Nats server '${name}' is the lead of ${count} entities with a offset of ${count - target}`,
+    ([name, count]) =>
+      `Nats server '${name}' is the lead of ${count} entities with a offset of ${count - target}`,
   ),
   '',
 ]
@@ -134,5 +166,7 @@ export function renderLeaders(leaders: Leader[], of: string): Span {
     const share = '*'.repeat(Math.round((led / total) * 10))
     return [server, cluster, number(led), share]
   })
-  return renderTable('RAFT Leader Report', ['Server', 'Cluster', of, 'Distribution'], rows, {drop: [3, 1]})
+  return renderTable('RAFT Leader Report', ['Server', 'Cluster', of, 'Distribution'], rows, {
+    drop: [3, 1],
+  })
 }

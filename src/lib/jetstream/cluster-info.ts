@@ -14,7 +14,10 @@ export type PeerInfo = Json & {
   peer?: string
 }
 
-/** The cluster of a stream or consumer. Without a cluster, the server only has `leader`, with its own name. */
+/**
+ * The cluster of a stream or consumer. Without a cluster, the server only has `leader`, with its
+ * own name.
+ */
 export type ClusterInfo = Json & {
   name?: string
   raft_group?: string
@@ -24,7 +27,9 @@ export type ClusterInfo = Json & {
 }
 
 export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
-  (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter((peer) => typeof peer?.name === 'string')
+  (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter(
+    (peer) => typeof peer?.name === 'string',
+  )
 
 /**
  * Renders the leader and the replicas; nothing without a cluster.
@@ -32,8 +37,13 @@ export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
  * @param group the label of the RAFT group
  * @param now the time of the server, in milliseconds
  */
-export function clusterRows(cluster: ClusterInfo | null | undefined, group: string, now: number): Row[] {
+export function clusterRows(
+  cluster: ClusterInfo | null | undefined,
+  group: string,
+  now: number,
+): Row[] {
   if (!cluster?.name) return []
+
   const since = isTime(cluster.leader_since) ? ` (${age(cluster.leader_since, now)})` : ''
   return [
     ['Name', cluster.name],
@@ -46,17 +56,24 @@ export function clusterRows(cluster: ClusterInfo | null | undefined, group: stri
 /** `N2, outdated, OFFLINE, seen 5.00s ago` */
 export function peerState(peer: PeerInfo): string {
   const {name, current, offline, lag = 0} = peer
-  const words = [name, current ? 'current' : 'outdated', offline && 'OFFLINE', seen(peer), lag > 0 && behind(lag)]
+  const words = [
+    name,
+    current ? 'current' : 'outdated',
+    offline && 'OFFLINE',
+    seen(peer),
+    lag > 0 && behind(lag),
+  ]
   return words.filter(Boolean).join(', ')
 }
 
 /** For a replica that was never seen, servers return the largest duration. */
-const seen = ({active = 0}: PeerInfo) => (active > 0 && active < 1e17 ? `seen ${span(active)} ago` : 'not seen')
+const seen = ({active = 0}: PeerInfo) =>
+  active > 0 && active < 1e17 ? `seen ${span(active)} ago` : 'not seen'
 const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 
 /**
- * Renders the servers for a table: `n1*, n2, n3!`. The leader has a star, offline and outdated replicas an exclamation
- * mark.
+ * Renders the servers for a table: `n1*, n2, n3!`. The leader has a star, offline and outdated
+ * replicas an exclamation mark.
  */
 export function peerNames(cluster: ClusterInfo | null | undefined): string {
   if (!cluster?.name) return ''
@@ -80,7 +97,10 @@ export function replicaWarnings(cluster: ClusterInfo | null | undefined): string
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
     if (offline) return [`has an offline replica: ${name}, ${seen(peer)}`]
     if (isKeepingUp) return []
-    if (current === false) return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]
+    if (current === false) {
+      return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]
+    }
+
     return lag > 0 ? [`has a replica that lags: ${name}, ${behind(lag)}`] : []
   })
 }
@@ -114,23 +134,33 @@ const RESPONSE_MS = 1000
  * @param placement where the new leader should be
  * @param notice reports the request
  * @returns name of the new leader
- * @throws ApiError if the server refuses; CliError if the group is not replicated, or has no new leader in time (6)
+ * @throws ApiError if the server refuses; CliError if the group is not replicated, or has no new
+ *   leader in time (6)
  */
 export async function stepDown(
   api: JetStreamApi,
   group: RaftGroup,
-  options: {preferred?: string; flag?: string; placement?: Placement; notice: (text: string) => void},
+  options: {
+    preferred?: string
+    flag?: string
+    placement?: Placement
+    notice: (text: string) => void
+  },
 ): Promise<string> {
   const {preferred, flag = '--preferred', placement = {}, notice} = options
   if (preferred) await checkFeatures(api, [{what: flag, version: '2.11.0'}])
   const cluster = await group.cluster()
   const peers = listPeers(cluster)
   if (!cluster || peers.length === 0) throw new CliError(`${group.title} is not clustered`)
+
   const old = cluster.leader
 
   notice(group.requesting(old ?? '', peers.length + 1))
   const wanted = {...placement, ...(preferred ? {preferred} : {})}
-  await api.request(group.subject, Object.values(wanted).some(Boolean) ? {placement: wanted} : undefined)
+  await api.request(
+    group.subject,
+    Object.values(wanted).some(Boolean) ? {placement: wanted} : undefined,
+  )
 
   const end = Date.now() + Math.max(api.timeout, 5000)
   do {
@@ -141,6 +171,7 @@ export async function stepDown(
     })
     if (now?.leader && now.leader !== old) return now.leader
   } while (Date.now() < end)
+
   throw new CliError(`${group.title} has no new leader yet`, {
     exitCode: ExitCode.Timeout,
     hint: 'the previous leader may have been re-elected; raise --timeout to wait longer',

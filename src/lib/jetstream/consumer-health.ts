@@ -2,17 +2,27 @@ import {describeError} from '../base/errors.ts'
 import {largest} from '../base/integers.ts'
 import {counted, isTime, localTime, number, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ConsumerInfo, describeMissingConsumers, isPush, listConsumersOfStreams} from './consumers.ts'
+import {
+  type ConsumerInfo,
+  describeMissingConsumers,
+  isPush,
+  listConsumersOfStreams,
+} from './consumers.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
 import type {StreamInfo} from './streams.ts'
 
-/** Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is longer. */
+/**
+ * Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is
+ * longer.
+ */
 const SILENCE_MS = 60_000
 
 /** Finds problems in the state of a consumer. */
 export const consumerProblems = (info: ConsumerInfo): HealthProblem[] => [
   ...clusterProblems(info.cluster),
-  ...(info.paused ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)] : []),
+  ...(info.paused
+    ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
+    : []),
   ...blocked(info),
   ...redelivered(info),
   ...withoutClient(info),
@@ -23,8 +33,8 @@ export const consumerWarnings = (info: ConsumerInfo): string[] =>
   consumerProblems(info).map(({evidence}) => `${info.stream_name} > ${info.name} ${evidence}`)
 
 /**
- * Describes the problems of all consumers of these streams that the user may list, in the order of the streams. A
- * server that does not respond is the last problem.
+ * Describes the problems of all consumers of these streams that the user may list, in the order of
+ * the streams. A server that does not respond is the last problem.
  */
 export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): Promise<string[]> {
   const {listings, failure} = await listConsumersOfStreams(api, streams)
@@ -32,7 +42,9 @@ export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): P
     ...listing.items.flatMap(consumerWarnings),
     ...describeMissingConsumers(listing.stream, listing),
   ])
-  return failure ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`] : warnings
+  return failure
+    ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]
+    : warnings
 }
 
 /** Whether clients acknowledged a message lately. */
@@ -42,8 +54,8 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
 }
 
 /**
- * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only a warning, and only
- * if other messages have to wait.
+ * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only
+ * a warning, and only if other messages have to wait.
  */
 function blocked(info: ConsumerInfo): HealthProblem[] {
   const {config, num_ack_pending: unacknowledged = 0, num_pending: pending = 0} = info
@@ -57,15 +69,22 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
 
 function redelivered({num_redelivered: count = 0}: ConsumerInfo): HealthProblem[] {
   if (count === 0) return []
-  return [warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`)]
+  return [
+    warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`),
+  ]
 }
 
 /** Finds messages that nobody requests. Clients may pause between two requests. */
 function withoutClient(info: ConsumerInfo): HealthProblem[] {
   const {config, created, delivered, ack_floor, num_pending: pending = 0} = info
-  const isUsed = isPush(config) ? info.push_bound : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
+  const isUsed = isPush(config)
+    ? info.push_bound
+    : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
   if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
-  if (silenceOf(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS) return []
+  if (silenceOf(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS) {
+    return []
+  }
+
   return [warning('no-client', `has ${counted(pending, 'message')} waiting, no active client`)]
 }
 

@@ -9,12 +9,20 @@ import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.t
 import {checkExists, type StreamInfo} from './streams.ts'
 
 /** Returns the given stream and consumer, or those selected from lists. */
-export async function pickBoth(api: JetStreamApi, args: {stream?: string; consumer?: string}, options: PickOptions) {
+export async function pickBoth(
+  api: JetStreamApi,
+  args: {stream?: string; consumer?: string},
+  options: PickOptions,
+) {
   const stream = await pickStream(api, args.stream, options)
   return {stream, consumer: await pickConsumer(api, stream, args.consumer, options)}
 }
 
-/** Like `pickBoth`, with information about the consumer. @param request gets that, unless it is already known */
+/**
+ * Like `pickBoth`, with information about the consumer.
+ *
+ * @param request gets that, unless it is already known
+ */
 export async function pickConsumerInfo(
   api: JetStreamApi,
   args: {stream?: string; consumer?: string},
@@ -23,15 +31,27 @@ export async function pickConsumerInfo(
 ) {
   const stream = await pickStream(api, args.stream, options)
   const {name: consumer, answer} = await findConsumer(api, stream, args.consumer, options)
-  return {stream, consumer, info: answer ? readConsumer(answer) : await request(api, stream, consumer)}
+  return {
+    stream,
+    consumer,
+    info: answer ? readConsumer(answer) : await request(api, stream, consumer),
+  }
 }
 
 /** @throws ApiError (3) if the consumer does not exist */
-export const consumerInfo = async (api: JetStreamApi, stream: string, name: string, timeout?: number) =>
-  readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
+export const consumerInfo = async (
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+  timeout?: number,
+) => readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
 
 /** Like `consumerInfo`, but returns only the names if the user may not request the information. */
-export async function consumerInfoIfPermitted(api: JetStreamApi, stream: string, name: string): Promise<ConsumerInfo> {
+export async function consumerInfoIfPermitted(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+): Promise<ConsumerInfo> {
   checkName('consumer', name)
   try {
     return await consumerInfo(api, stream, name)
@@ -43,7 +63,8 @@ export async function consumerInfoIfPermitted(api: JetStreamApi, stream: string,
 
 export const consumerGroup = (api: JetStreamApi, stream: string, name: string): RaftGroup => ({
   title: `consumer "${stream}" > "${name}"`,
-  requesting: (leader, size) => `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
+  requesting: (leader, size) =>
+    `Requesting leader step down of "${leader}" in a ${size} peer RAFT group`,
   subject: `CONSUMER.LEADER.STEPDOWN.${stream}.${name}`,
   cluster: async (timeout) => (await consumerInfo(api, stream, name, timeout)).cluster,
 })
@@ -53,21 +74,32 @@ export const consumerGroup = (api: JetStreamApi, stream: string, name: string): 
  *
  * @throws ApiError (3) if the stream does not exist; CliError (9) if a consumer cannot be reached
  */
-export async function listConsumers(api: JetStreamApi, stream: string): Promise<Listing<ConsumerInfo>> {
+export async function listConsumers(
+  api: JetStreamApi,
+  stream: string,
+): Promise<Listing<ConsumerInfo>> {
   const listing = await listReachableConsumers(api, stream)
   checkComplete(describeMissingConsumers(stream, listing))
   return listing
 }
 
 /** `ORDERS > DISPATCH cannot be reached: …` */
-export const describeMissingConsumers = (stream: string, listing: Listing<ConsumerInfo>): string[] =>
-  describeMissing(listing, (name) => `${stream} > ${name}`)
+export const describeMissingConsumers = (
+  stream: string,
+  listing: Listing<ConsumerInfo>,
+): string[] => describeMissing(listing, (name) => `${stream} > ${name}`)
 
-/** Like `listConsumers`, for callers that report the consumers that cannot be reached themselves. */
-export async function listReachableConsumers(api: JetStreamApi, stream: string): Promise<Listing<ConsumerInfo>> {
+/**
+ * Like `listConsumers`, for callers that report the consumers that cannot be reached themselves.
+ */
+export async function listReachableConsumers(
+  api: JetStreamApi,
+  stream: string,
+): Promise<Listing<ConsumerInfo>> {
   const listing = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
+
   // Servers omit the names of consumers whose servers are all down.
   const items = listing.items.filter(isObject).map((item) => {
     const info = readConsumer(item)
@@ -82,8 +114,8 @@ const CONCURRENCY = 16
 /**
  * The consumers of several streams, in their order. Streams that are deleted meanwhile are omitted.
  *
- * @returns also the names of the streams whose consumers the user may not list (`denied`), and the first other error
- *   (`failure`), after which the remaining streams are omitted
+ * @returns also the names of the streams whose consumers the user may not list (`denied`), and the
+ *   first other error (`failure`), after which the remaining streams are omitted
  */
 export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamInfo[]) {
   const denied: string[] = []

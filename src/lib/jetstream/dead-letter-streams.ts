@@ -5,10 +5,16 @@ import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-l
 import {unreachable} from './pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from './streams.ts'
 
-/** The streams with subjects of dead letters, and a text for each one that has given no information. */
+/**
+ * The streams with subjects of dead letters, and a text for each one that has given no information.
+ */
 export async function listDeadLetterStreams(api: JetStreamApi) {
-  const listings = await Promise.all(DEAD_LETTER_SUBJECTS.map((subject) => listReachableStreams(api, subject)))
-  const byName = new Map(listings.flatMap(({items}) => items).map((info) => [info.config.name, info]))
+  const listings = await Promise.all(
+    DEAD_LETTER_SUBJECTS.map((subject) => listReachableStreams(api, subject)),
+  )
+  const byName = new Map(
+    listings.flatMap(({items}) => items).map((info) => [info.config.name, info]),
+  )
   const stores = [...byName.values()].filter(({config: {subjects = []}}) =>
     subjects.some((subject) => DEAD_LETTER_SUBJECTS.some((all) => overlap(subject, all))),
   )
@@ -45,7 +51,9 @@ export async function readStore(api: JetStreamApi, name: string): Promise<Stream
 
 /** Without a leader a replica answers, which may not have all messages. */
 function checkLeader({config, cluster}: StreamInfo): void {
-  if (cluster?.replicas?.length && !cluster.leader) throw unreadable(`stream ${config.name} has no leader`)
+  if (cluster?.replicas?.length && !cluster.leader) {
+    throw unreadable(`stream ${config.name} has no leader`)
+  }
 }
 
 function unreadable(reason: string): CliError {

@@ -9,8 +9,9 @@ export const LIMIT_REACHED = `${OF_CONSUMERS}.MAX_DELIVERIES`
 const TERMINATED = `${OF_CONSUMERS}.MSG_TERMINATED`
 
 /**
- * The subjects on which servers report that a consumer gave up on a message: it reached `max_deliver`, or a client
- * terminated it. A stream that stores these reports has the dead letters, whatever its name.
+ * The subjects on which servers report that a consumer gave up on a message: it reached
+ * `max_deliver`, or a client terminated it. A stream that stores these reports has the dead
+ * letters, whatever its name.
  */
 export const DEAD_LETTER_SUBJECTS = [`${LIMIT_REACHED}.>`, `${TERMINATED}.>`]
 
@@ -26,13 +27,20 @@ export function findMissingSubjects(streams: StreamInfo[]): string[] {
   return DEAD_LETTER_SUBJECTS.filter((all) => !stored.some((subject) => covers(subject, all)))
 }
 
-/** Why a stream does not keep dead letters although it has their subjects: `it has interest retention`. */
+/**
+ * Why a stream does not keep dead letters although it has their subjects:
+ * `it has interest retention`.
+ */
 export function findStoreDefect({config, state}: StreamInfo): string | undefined {
   const {retention, sealed, subject_transform: transform, max_msg_size: maxSize = -1} = config
   if (retention === 'interest') return 'it has interest retention'
-  if (retention === 'workqueue' && state.consumer_count > 0) return 'it is a work queue with consumers'
+  if (retention === 'workqueue' && state.consumer_count > 0) {
+    return 'it is a work queue with consumers'
+  }
   if (sealed) return 'it is sealed'
-  if (maxSize > 0 && maxSize < REPORT_BYTES) return `it refuses messages above ${counted(maxSize, 'byte')}`
+  if (maxSize > 0 && maxSize < REPORT_BYTES) {
+    return `it refuses messages above ${counted(maxSize, 'byte')}`
+  }
   if (!transform?.dest || transform.dest === (transform.src || '>')) return undefined
 
   const isTransformed = DEAD_LETTER_SUBJECTS.some((all) => overlap(transform.src || '>', all))
@@ -41,11 +49,14 @@ export function findStoreDefect({config, state}: StreamInfo): string | undefined
 
 /** Whether a stream stores nothing but dead letters. */
 export const hasOnlyDeadLetters = ({subjects}: Pick<StreamConfig, 'subjects'>): boolean =>
-  Boolean(subjects?.length) && subjects!.every((subject) => DEAD_LETTER_SUBJECTS.some((all) => covers(all, subject)))
+  Boolean(subjects?.length) &&
+  subjects!.every((subject) => DEAD_LETTER_SUBJECTS.some((all) => covers(all, subject)))
 
 type Limited = {name: string; config: Pick<ConsumerConfig, 'max_deliver' | 'ack_policy'>}
 
-/** The subjects on which servers report that a consumer of the stream reached its delivery limit. */
+/**
+ * The subjects on which servers report that a consumer of the stream reached its delivery limit.
+ */
 export const limitReports = (stream: string, consumers: Limited[]): string[] =>
   consumers
     .filter(({config: {max_deliver = -1, ack_policy}}) => max_deliver > 0 && ack_policy !== 'none')

@@ -8,19 +8,26 @@ const STREAM_NOT_FOUND = 10059
 const STREAM_OFFLINE = 10118
 const SUBJECTS_OVERLAP = 10065
 
-/** Matches the stream and the consumer of a request: `STREAM.INFO.ORDERS`, `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`. */
-const NAMES = /^(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z]+\.([^.]+)(?:\.([^.]+))?/
+/**
+ * Matches the stream and the consumer of a request: `STREAM.INFO.ORDERS`,
+ * `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`.
+ */
+const NAMES =
+  /^(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z]+\.([^.]+)(?:\.([^.]+))?/
 /** How long the error may be delayed. */
 const TIMEOUT_MS = 1000
 
 /**
- * Adds details to an API error: the name that does not exist, with a similar one as a hint, or the stream that already
- * stores the subject. The server's description and error code stay unchanged, because scripts search for them.
+ * Adds details to an API error: the name that does not exist, with a similar one as a hint, or the
+ * stream that already stores the subject. The server's description and error code stay unchanged,
+ * because scripts search for them.
  */
 export async function explain(error: unknown): Promise<void> {
   if (!(error instanceof ApiError)) return
+
   const request = findRefusedRequest(error)
   if (!request) return
+
   const {api, subject, payload} = request
   const [, stream = '', consumer = ''] = NAMES.exec(subject) ?? []
   switch (error.errCode) {
@@ -59,17 +66,24 @@ const stillDeletable = (command: string): string =>
 
 /** Returns undefined if the response is late or an error. */
 function inTime<T>(response: Promise<T>): Promise<T | undefined> {
-  const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, TIMEOUT_MS, undefined).unref())
+  const timeout = new Promise<undefined>((resolve) =>
+    setTimeout(resolve, TIMEOUT_MS, undefined).unref(),
+  )
   return Promise.race([response, timeout]).catch(() => undefined)
 }
 
 function didYouMean(name: string, names: string[] = []): string | undefined {
-  const near = names.find((other) => other.toLowerCase() === name.toLowerCase()) ?? nearest(name, names)
+  const near =
+    names.find((other) => other.toLowerCase() === name.toLowerCase()) ?? nearest(name, names)
   return near && `did you mean ${near}?`
 }
 
 /** The first subject of a new configuration that another stream stores. */
-async function ownerOf(api: JetStreamApi, name: string, payload: object = {}): Promise<string | undefined> {
+async function ownerOf(
+  api: JetStreamApi,
+  name: string,
+  payload: object = {},
+): Promise<string | undefined> {
   const {subjects = [name]} = payload as {subjects?: string[]}
   for (const subject of subjects) {
     const owner = (await streamNames(api, subject)).find((other) => other !== name)

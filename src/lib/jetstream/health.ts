@@ -2,8 +2,8 @@ import type {Severity} from '../output/findings.ts'
 import {type ClusterInfo, leaderWarning, replicaWarnings} from './cluster-info.ts'
 
 /**
- * Problems in the state of streams and consumers, by the names of their checks in `lint` and `server doctor`. All
- * commands that show problems use these.
+ * Problems in the state of streams and consumers, by the names of their checks in `lint` and
+ * `server doctor`. All commands that show problems use these.
  */
 export type HealthCheck =
   | 'leader'
@@ -18,7 +18,8 @@ export type HealthCheck =
   | 'paused'
 
 /**
- * `evidence` continues the name of the stream or consumer: `has no leader: …`. Critical problems lose or stop messages.
+ * `evidence` continues the name of the stream or consumer: `has no leader: …`. Critical problems
+ * lose or stop messages.
  */
 export type HealthProblem = {check: HealthCheck; severity: Severity; evidence: string}
 

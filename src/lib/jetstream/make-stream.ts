@@ -30,10 +30,11 @@ function longestWindow({description}: ApiError): Integer | undefined {
  * Creates a stream. An existing one with the same configuration is left unchanged.
  *
  * @param options.chooseLimit add a limit in bytes if the account requires one
- * @param options.requestWindow request a duplicate window for a stream with sources, for which the default of the
- *   server is none: two minutes, or the maximum of the server
+ * @param options.requestWindow request a duplicate window for a stream with sources, for which the
+ *   default of the server is none: two minutes, or the maximum of the server
  * @param options.fields name the flags in errors
- * @throws CliError if the server is too old for the configuration; ApiError (8) if the name is in use
+ * @throws CliError if the server is too old for the configuration; ApiError (8) if the name is in
+ *   use
  */
 export async function createStream(
   api: JetStreamApi,
@@ -45,36 +46,56 @@ export async function createStream(
   const needs = configNeeds(config, fields)
   await checkFeatures(api, needs)
   const usual = defaultWindow(config)
+
   const needsWindow =
     requestWindow &&
     config.sources?.length &&
     config.subjects?.length &&
     (config.duplicate_window === undefined || config.duplicate_window === usual)
+
   const create = (whole: StreamConfig): Promise<Json> =>
     sendNewStream(api, whole, announcement).catch(async (error) => {
       if (!(error instanceof ApiError)) throw error
       if (needsWindow && error.errCode === NAME_IN_USE) return sameExceptWindow(api, whole, error)
+
       const window = needsWindow ? longestWindow(error) : undefined
-      if (window !== undefined && window !== whole.duplicate_window) return create({...whole, duplicate_window: window})
-      if (chooseLimit && error.errCode === MAX_BYTES_REQUIRED && whole.max_bytes !== DEFAULT_MAX_BYTES)
+      if (window !== undefined && window !== whole.duplicate_window) {
+        return create({...whole, duplicate_window: window})
+      }
+      if (
+        chooseLimit &&
+        error.errCode === MAX_BYTES_REQUIRED &&
+        whole.max_bytes !== DEFAULT_MAX_BYTES
+      ) {
         return create({...whole, max_bytes: DEFAULT_MAX_BYTES})
+      }
+
       throw error
     })
+
   const creating = create(needsWindow ? {...config, duplicate_window: usual} : config)
   const created = await explainFailure('could not create Stream', creating)
   const info = readStreamInfo(created)
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info
+
   if (created.did_create) await deleteStream(api, config.name, announcement)
-  throw new CliError(`could not create Stream: the server ignored ${missing.join(', ')}`, {hint: TOO_OLD})
+  throw new CliError(`could not create Stream: the server ignored ${missing.join(', ')}`, {
+    hint: TOO_OLD,
+  })
 }
 
 /**
- * Returns the existing stream if only its duplicate window differs, because other clients do not request one.
+ * Returns the existing stream if only its duplicate window differs, because other clients do not
+ * request one.
  *
  * @throws the given error
  */
-async function sameExceptWindow(api: JetStreamApi, config: StreamConfig, error: ApiError): Promise<Json> {
+async function sameExceptWindow(
+  api: JetStreamApi,
+  config: StreamConfig,
+  error: ApiError,
+): Promise<Json> {
   const info = await streamInfo(api, config.name)
   const found = differences(withoutServerMetadata(info.config), config, STREAM_FIELDS)
   if (found.some(({field}) => field !== 'duplicate_window')) throw error
@@ -84,7 +105,8 @@ async function sameExceptWindow(api: JetStreamApi, config: StreamConfig, error: 
 /**
  * Updates a stream.
  *
- * @throws UsageError for a higher first sequence; as createStream; ApiError (3) if it does not exist
+ * @throws UsageError for a higher first sequence; as createStream; ApiError (3) if it does not
+ *   exist
  */
 export async function updateStream(
   api: JetStreamApi,
@@ -93,19 +115,25 @@ export async function updateStream(
   announcement: Announcement,
   fields = STREAM_FIELDS,
 ): Promise<StreamInfo> {
-  if ((config.first_seq ?? 0) > (before.first_seq ?? 1))
+  if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
     throw new UsageError(
       `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
       `delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
     )
+  }
+
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
   const request = sendStreamUpdate(api, withoutServerMetadata(config), announcement)
   const info = readStreamInfo(await explainFailure(`could not edit Stream ${config.name}`, request))
   const missing = ignored(needs, configNeeds(info.config, fields))
   if (missing.length === 0) return info
-  throw new CliError(`Stream ${config.name} was edited, but the server ignored ${missing.join(', ')}`, {
-    exitCode: ExitCode.Partial,
-    hint: TOO_OLD,
-  })
+
+  throw new CliError(
+    `Stream ${config.name} was edited, but the server ignored ${missing.join(', ')}`,
+    {
+      exitCode: ExitCode.Partial,
+      hint: TOO_OLD,
+    },
+  )
 }

@@ -7,10 +7,14 @@ const INVALID = /[\s.*>/\\\u0000-\u001f\u007f]/
 const MAX_LENGTH = 255
 
 /** Whether a stream or consumer can have this name (ADR-6). */
-export const isName = (name: string) => name !== '' && !INVALID.test(name) && Buffer.byteLength(name) <= MAX_LENGTH
+export const isName = (name: string) =>
+  name !== '' && !INVALID.test(name) && Buffer.byteLength(name) <= MAX_LENGTH
 
 /** @throws UsageError for an invalid name (ADR-6) */
-export function checkName(kind: 'stream' | 'consumer' | 'service' | 'instance', name: string): void {
+export function checkName(
+  kind: 'stream' | 'consumer' | 'service' | 'instance',
+  name: string,
+): void {
   if (isName(name)) return
   throw new UsageError(
     `${quote(name)} is not a valid ${kind} name`,

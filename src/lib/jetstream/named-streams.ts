@@ -8,10 +8,13 @@ import {listReachableStreams, type StreamInfo, streamInfo} from './streams.ts'
 const CONCURRENCY = 16
 
 /**
- * Like `listReachableStreams`. For a user who may not list all streams, it has only the streams and buckets with these
- * names.
+ * Like `listReachableStreams`. For a user who may not list all streams, it has only the streams and
+ * buckets with these names.
  */
-export async function listAtLeast(api: JetStreamApi, names: string[]): Promise<Listing<StreamInfo>> {
+export async function listAtLeast(
+  api: JetStreamApi,
+  names: string[],
+): Promise<Listing<StreamInfo>> {
   try {
     return await listReachableStreams(api)
   } catch (error) {
@@ -23,7 +26,11 @@ export async function listAtLeast(api: JetStreamApi, names: string[]): Promise<L
   return {items: [...byName.values()], missing: [], offline: {}}
 }
 
-/** The stream and the buckets with a name. @throws CliError (4) if there is none that the user may see */
+/**
+ * The stream and the buckets with a name.
+ *
+ * @throws CliError (4) if there is none that the user may see
+ */
 async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]> {
   const found: StreamInfo[] = []
   let denial: unknown
@@ -36,6 +43,7 @@ async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]>
       denial ??= error
     }
   }
+
   if (found.length === 0 && denial) throw denial
   return found
 }

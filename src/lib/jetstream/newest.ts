@@ -25,20 +25,25 @@ export const intercept = (receiver: Receiver, message: Receiver['message']): Rec
 })
 
 /**
- * Reads the newest message of each subject. No subject that had a message at the beginning is missed, even if the
- * stream is written to meanwhile; some are reported more than once.
+ * Reads the newest message of each subject. No subject that had a message at the beginning is
+ * missed, even if the stream is written to meanwhile; some are reported more than once.
  *
- * A consumer alone does not guarantee this: a message that is overwritten before its delivery is gone, and the new one
- * is stored after the end. So the messages that were stored meanwhile are read, too. Each round takes less time than
- * the one before. If writers are still ahead after the last round, the subjects that `isKnown` does not know are
- * fetched one by one.
+ * A consumer alone does not guarantee this: a message that is overwritten before its delivery is
+ * gone, and the new one is stored after the end. So the messages that were stored meanwhile are
+ * read, too. Each round takes less time than the one before. If writers are still ahead after the
+ * last round, the subjects that `isKnown` does not know are fetched one by one.
  *
  * @param context `lastSequence` is the last sequence of the stream if it is known
  * @throws as readSlice
  */
 export async function readNewest(
   api: JetStreamApi,
-  {stream, subjects, headersOnly, retention}: Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'retention'>,
+  {
+    stream,
+    subjects,
+    headersOnly,
+    retention,
+  }: Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'retention'>,
   receiver: Receiver,
   isKnown: (subject: string) => boolean,
   {lastSequence = 0, ...context}: ReadContext & {lastSequence?: Integer},
@@ -51,8 +56,13 @@ export async function readNewest(
     count++
     return receiver.message(frame, delivered)
   })
+
   const read = (start: Start, end: Slice['end'], resumes: boolean) =>
-    readSlice(api, {stream, subjects, start, end, headersOnly, retention}, inner, {...context, resumes})
+    readSlice(api, {stream, subjects, start, end, headersOnly, retention}, inner, {
+      ...context,
+      resumes,
+    })
+
   const presentEnd = async () => (await currentEnd(api, stream, warn)).end
   // After the first reading, a missing server or leader is no reason to give up.
   const insist = <T>(work: () => Promise<T>) =>
@@ -60,6 +70,7 @@ export async function readNewest(
 
   let end = lastSequence || (await presentEnd())
   if (end === 0) return
+
   await read({lastPerSubject: true}, end, false)
   for (let round = 0; !interrupt?.aborted; round++) {
     const sequence = plus(greatest(position, end === 'pending' ? 0 : end), 1)
@@ -70,12 +81,14 @@ export async function readNewest(
     await read({sequence}, end, true)
     if (end === 'pending' && count === before) return
   }
+
   if (end === 'pending') return
 
   const fetch = async (subject: string) => {
     const message = await getMessage(api, stream, {last_by_subj: subject})
     if (message) receiver.message(...toReceived(message))
   }
+
   const fetchMissing = async (filter: string) => {
     for await (const page of subjectPages(api, stream, filter)) {
       const missing = page.filter((subject) => !isKnown(subject))
@@ -86,6 +99,7 @@ export async function readNewest(
       }
     }
   }
+
   for (const filter of subjects) {
     if (interrupt?.aborted) return
     await insist(() => fetchMissing(filter)).catch((error) => {
@@ -96,8 +110,9 @@ export async function readNewest(
 }
 
 /**
- * Reads the last message of each subject up to `end`, and then every message after it, until it is interrupted. These
- * are two slices, because a consumer with the deliver policy last_per_subject skips messages if it has to be replaced.
+ * Reads the last message of each subject up to `end`, and then every message after it, until it is
+ * interrupted. These are two slices, because a consumer with the deliver policy last_per_subject
+ * skips messages if it has to be replaced.
  *
  * @throws as readSlice
  */
@@ -113,8 +128,15 @@ export async function followNewest(
     position = delivered.sequence
     return receiver.message(frame, delivered)
   })
-  if (end !== 0) await readSlice(api, {...source, start: {lastPerSubject: true}, end}, inner, context)
+
+  if (end !== 0) {
+    await readSlice(api, {...source, start: {lastPerSubject: true}, end}, inner, context)
+  }
+
   if (context.interrupt?.aborted) return
   const last = end === 'pending' ? position : greatest(position, getLastSequence(end))
-  await readSlice(api, {...source, start: {sequence: plus(last, 1)}}, receiver, {...context, resumes: true})
+  await readSlice(api, {...source, start: {sequence: plus(last, 1)}}, receiver, {
+    ...context,
+    resumes: true,
+  })
 }

@@ -6,7 +6,8 @@ import {hasColor} from '../output/terminal.ts'
 import type {Receiver} from '../wire/receiver.ts'
 
 /**
- * Reads messages that `message` writes to an output. A slow reader of the output slows down the reading.
+ * Reads messages that `message` writes to an output. A slow reader of the output slows down the
+ * reading.
  *
  * @returns the result of `read`, when everything is written
  * @throws as `read`; OutputClosed
@@ -23,6 +24,7 @@ export async function writeMessages<T>(
       return output.busy
     },
   }
+
   const result = await Promise.race([read(receiver), output.failed])
   await output.end()
   return result
@@ -30,7 +32,10 @@ export async function writeMessages<T>(
 
 let cached = {second: Number.NaN, text: ''}
 
-/** The local date and time of milliseconds since the epoch. Cached, because many messages have the same second. */
+/**
+ * The local date and time of milliseconds since the epoch. Cached, because many messages have the
+ * same second.
+ */
 export function localSecond(milliseconds: number): string {
   const second = Math.floor(milliseconds / 1000)
   if (second !== cached.second) cached = {second, text: dateTime(new Date(milliseconds))}
@@ -38,7 +43,8 @@ export function localSecond(milliseconds: number): string {
 }
 
 /**
- * Writes changes in a bucket to stdout: `[2026-11-21 21:16:13] PUT CFG > a: 2`. On a terminal, operations have colours.
+ * Writes changes in a bucket to stdout: `[2026-11-21 21:16:13] PUT CFG > a: 2`. On a terminal,
+ * operations have colours.
  */
 export class ChangeWriter {
   readonly output = new OutputStream()
@@ -58,9 +64,12 @@ export class ChangeWriter {
     const when = localSecond(time)
     if (colors) {
       const color = operation === 'PUT' ? colors.green : colors.red
-      write(styled`[${when}] ${color(operation)} ${place}${value ? `: ${Buffer.from(value)}` : ''}\n`)
+      write(
+        styled`[${when}] ${color(operation)} ${place}${value ? `: ${Buffer.from(value)}` : ''}\n`,
+      )
       return
     }
+
     output.writeText(`[${when}] ${operation} ${place}${value ? ': ' : '\n'}`)
     if (value) output.write(value, 0, value.length, true)
   }

@@ -13,11 +13,20 @@ export type Listing<T> = {
 }
 
 /** The names without information, with the reason: `cannot be reached: …`, `is offline: …`. */
-export function unreachable({missing, offline}: Listing<unknown>): [name: string, reason: string][] {
+export function unreachable({
+  missing,
+  offline,
+}: Listing<unknown>): [name: string, reason: string][] {
   const unknown = missing.filter((name) => !(name in offline))
   return [
-    ...unknown.map((name): [string, string] => [name, 'cannot be reached: it has no leader, or is too slow']),
-    ...Object.entries(offline).map(([name, reason]): [string, string] => [name, `is offline: ${reason}`]),
+    ...unknown.map((name): [string, string] => [
+      name,
+      'cannot be reached: it has no leader, or is too slow',
+    ]),
+    ...Object.entries(offline).map(([name, reason]): [string, string] => [
+      name,
+      `is offline: ${reason}`,
+    ]),
   ]
 }
 
@@ -37,7 +46,8 @@ export function describeMissing(
 }
 
 /**
- * Fails if a listing lacks something, so that nobody takes a part for the whole. Call it after printing that part.
+ * Fails if a listing lacks something, so that nobody takes a part for the whole. Call it after
+ * printing that part.
  *
  * @param missing see `describeMissing`
  * @param result the part, for --json
@@ -46,7 +56,10 @@ export function describeMissing(
 export function checkComplete(missing: string[], result?: unknown): void {
   if (missing.length === 0) return
   const lines = shortList(missing).map((text) => `\n  ${text}`)
-  throw new CliError(`the list is incomplete:${lines.join('')}`, {exitCode: ExitCode.Partial, result})
+  throw new CliError(`the list is incomplete:${lines.join('')}`, {
+    exitCode: ExitCode.Partial,
+    result,
+  })
 }
 
 type Page = {[field: string]: unknown}
@@ -57,23 +70,30 @@ const CONCURRENCY = 4
 const ATTEMPTS = 3
 
 /**
- * Reads all pages of a listing (`total`, `offset`, `limit`), several at a time. Duplicate entries, caused by additions,
- * are removed. If the total changes an entry may have moved to a page that was read already, so the listing is read
- * again.
+ * Reads all pages of a listing (`total`, `offset`, `limit`), several at a time. Duplicate entries,
+ * caused by additions, are removed. If the total changes an entry may have moved to a page that was
+ * read already, so the listing is read again.
  *
  * @throws CliError if the server announces entries but returns none
  */
-export async function collectPages<T>(fetch: (offset: number) => Promise<Page>, key: string): Promise<Listing<T>> {
+export async function collectPages<T>(
+  fetch: (offset: number) => Promise<Page>,
+  key: string,
+): Promise<Listing<T>> {
   for (let attempt = 1; ; attempt++) {
     const pages = await readPages(fetch, key)
     const {total} = pages[0]!
     if (attempt < ATTEMPTS && pages.some((page) => page.total !== total)) continue
+
     const listing = merge<T>(pages, key)
-    const found = listing.items.length + listing.missing.length + Object.keys(listing.offline).length
-    if (Number(total) > 0 && found === 0)
+    const found =
+      listing.items.length + listing.missing.length + Object.keys(listing.offline).length
+    if (Number(total) > 0 && found === 0) {
       throw new CliError(`the server announces ${total} ${key} and lists none of them`, {
         hint: 'its answer contradicts itself: see the whole of it with --trace',
       })
+    }
+
     return listing
   }
 }
@@ -81,20 +101,24 @@ export async function collectPages<T>(fetch: (offset: number) => Promise<Page>, 
 async function readPages(fetch: (offset: number) => Promise<Page>, key: string): Promise<Page[]> {
   const first = await fetch(0)
   const pages = [first]
+
   // Missing entries count, too, so that the number of entries can be lower than the limit.
   const step = Number(first.limit) || entries(first, key).length
   const total = Number(first.total) || 0
   const seen = new Set<string>()
+
   // Stops if a server announces more than it has, or returns the same page again.
   const hasNewEntries = (page: Page) => {
     const before = seen.size
     for (const name of [...entries(page, key).map(nameOf), ...missingIn(page)]) seen.add(name)
     return seen.size > before
   }
+
   let isEnd = !hasNewEntries(first)
   function* offsets() {
     for (let offset = step; !isEnd && offset < total; offset += step) yield offset
   }
+
   await forEachConcurrently(offsets(), CONCURRENCY, async (offset) => {
     const page = await fetch(offset)
     pages.push(page)
@@ -105,16 +129,24 @@ async function readPages(fetch: (offset: number) => Promise<Page>, key: string):
 
 function merge<T>(pages: Page[], key: string): Listing<T> {
   const items = new Map<string, T>()
-  for (const page of pages) for (const item of entries(page, key)) items.set(nameOf(item), item as T)
+  for (const page of pages) {
+    for (const item of entries(page, key)) items.set(nameOf(item), item as T)
+  }
+
   const missing = [...new Set(pages.flatMap(missingIn))]
-  return {items: [...items.values()], missing, offline: Object.assign({}, ...pages.map(({offline}) => offline))}
+  return {
+    items: [...items.values()],
+    missing,
+    offline: Object.assign({}, ...pages.map(({offline}) => offline)),
+  }
 }
 
 /** Servers return null for an empty list. */
 const entries = (page: Page, key: string): unknown[] =>
   Array.isArray(page[key]) ? page[key].filter((item) => item !== null && item !== undefined) : []
 
-const missingIn = (page: Page): string[] => (Array.isArray(page.missing) ? page.missing.map(String) : [])
+const missingIn = (page: Page): string[] =>
+  Array.isArray(page.missing) ? page.missing.map(String) : []
 
 function nameOf(item: unknown): string {
   const {name, config} = item as {name?: string; config?: {name?: string} | null}

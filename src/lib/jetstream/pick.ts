@@ -22,25 +22,40 @@ export const offerAll = Flags.boolean({
   summary: 'Also offer the streams of buckets and object stores in the list to choose from',
 })
 
-/** Options for commands that ask for confirmation, or report what they would do. A missing stream is reported first. */
-export const pickOptions = (flags: {all?: boolean; force?: boolean; 'dry-run'?: boolean}): PickOptions => ({
+/**
+ * Options for commands that ask for confirmation, or report what they would do. A missing stream is
+ * reported first.
+ */
+export const pickOptions = (flags: {
+  all?: boolean
+  force?: boolean
+  'dry-run'?: boolean
+}): PickOptions => ({
   all: flags.all,
   select: !flags.force,
   mustExist: !flags.force || flags['dry-run'],
 })
 
 /**
- * Returns the given stream, or one selected from a list. In a terminal, the list is also offered if the given stream
- * does not exist.
+ * Returns the given stream, or one selected from a list. In a terminal, the list is also offered if
+ * the given stream does not exist.
  *
- * @throws UsageError if there is neither a name nor a terminal; ApiError if the stream does not exist
+ * @throws UsageError if there is neither a name nor a terminal; ApiError if the stream does not
+ *   exist
  */
-export const pickStream = async (api: JetStreamApi, name?: string, options?: PickOptions): Promise<string> =>
-  (await findStream(api, name, options)).name
+export const pickStream = async (
+  api: JetStreamApi,
+  name?: string,
+  options?: PickOptions,
+): Promise<string> => (await findStream(api, name, options)).name
 
 /** Like `pickStream`, for a consumer of a stream. */
-export const pickConsumer = async (api: JetStreamApi, stream: string, name?: string, options?: PickOptions) =>
-  (await findConsumer(api, stream, name, options)).name
+export const pickConsumer = async (
+  api: JetStreamApi,
+  stream: string,
+  name?: string,
+  options?: PickOptions,
+) => (await findConsumer(api, stream, name, options)).name
 
 type Found = {
   name: string
@@ -48,14 +63,23 @@ type Found = {
   answer?: Json
 }
 
-export function findStream(api: JetStreamApi, name?: string, options: PickOptions = {}): Promise<Found> {
+export function findStream(
+  api: JetStreamApi,
+  name?: string,
+  options: PickOptions = {},
+): Promise<Found> {
   return find('stream', name, options, `STREAM.INFO`, api, async () => {
     const {items} = await api.list<string>('STREAM.NAMES', 'streams')
     return options.all ? items : items.filter((item) => !isSystemStream(item))
   })
 }
 
-export function findConsumer(api: JetStreamApi, stream: string, name?: string, options: PickOptions = {}) {
+export function findConsumer(
+  api: JetStreamApi,
+  stream: string,
+  name?: string,
+  options: PickOptions = {},
+) {
   const list = async () => (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items
   return find('consumer', name, options, `CONSUMER.INFO.${stream}`, api, list)
 }
@@ -75,28 +99,42 @@ async function find(
     try {
       return {name, answer: await api.request(`${infoSubject}.${name}`)}
     } catch (error) {
-      // The user may still be permitted to run the command, and offline streams and consumers can be deleted.
+      // The user may still be permitted to run the command, and offline streams and consumers can
+      // be deleted.
       if (isDenied(error) || isOffline(error)) return {name}
       if (!canAsk || !isNotFound(error)) throw error
     }
   }
-  if (!canAsk)
+
+  if (!canAsk) {
     throw new UsageError(
       `missing argument ${kind.toUpperCase()}`,
       `pass a ${kind} name; \`nats ${kind} ls\` lists them`,
     )
+  }
+
   const names = (await list()).sort()
-  if (names.length === 0) throw new NotFoundError(name ? `${kind} not found: ${name}` : `there are no ${kind}s`)
+  if (names.length === 0) {
+    throw new NotFoundError(name ? `${kind} not found: ${name}` : `there are no ${kind}s`)
+  }
+
   return {name: await pickName(`Select a ${kind === 'stream' ? 'Stream' : 'Consumer'}`, names)}
 }
 
-/** Prompts for the sequence of a message. @param answer the flag or argument that replaces the prompt */
+/**
+ * Prompts for the sequence of a message.
+ *
+ * @param answer the flag or argument that replaces the prompt
+ */
 export async function askSequence(question: string, answer: string): Promise<Integer> {
   const check = (text: string) => (parseCount(text) ? undefined : 'enter a sequence, starting at 1')
   return parseCount(await askText(question, answer, '', check))!
 }
 
-export const all = Flags.boolean({char: 'a', summary: 'Include the streams of key-value buckets and object stores'})
+export const all = Flags.boolean({
+  char: 'a',
+  summary: 'Include the streams of key-value buckets and object stores',
+})
 
 export const noSelect = Flags.boolean({summary: 'Do not prompt for a stream if it is not found'})
 

@@ -13,7 +13,8 @@ export const describeContent = (info: StreamInfo | undefined): string =>
   info ? ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)})` : ''
 
 /**
- * A stream that is to be deleted. Returns undefined if it has no leader, or if the user may not see it.
+ * A stream that is to be deleted. Returns undefined if it has no leader, or if the user may not see
+ * it.
  *
  * @throws ApiError (3) if it does not exist
  */
@@ -46,18 +47,27 @@ export async function removeStream(
 /** @throws CliError (8) if a stream was replaced, or is no longer empty, since the user saw it */
 export function checkAsShown(shown: StreamInfo, info: StreamInfo): void {
   checkSame(shown, info)
-  if (shown.state.messages === 0 && info.state.messages > 0)
+  if (shown.state.messages === 0 && info.state.messages > 0) {
     throw new CliError('it received messages meanwhile', {exitCode: ExitCode.Conflict})
+  }
 }
 
 /** @throws CliError (8) if a stream or consumer was replaced since the user saw it */
 export function checkSame(shown: {created?: string}, info: {created?: string}): void {
-  if (info.created !== shown.created)
+  if (info.created !== shown.created) {
     throw new CliError('it was deleted and created again meanwhile', {exitCode: ExitCode.Conflict})
+  }
 }
 
 /** @throws CliError if a stream never deletes messages, or never purges them */
-export function checkDeletable(configs: StreamConfig[], denied: 'deny_delete' | 'deny_purge' = 'deny_delete'): void {
+export function checkDeletable(
+  configs: StreamConfig[],
+  denied: 'deny_delete' | 'deny_purge' = 'deny_delete',
+): void {
   const locked = configs.find((config) => config[denied] || config.sealed)
-  if (locked) throw new CliError(`stream ${locked.name} does not allow deleting messages: nothing was changed`)
+  if (locked) {
+    throw new CliError(
+      `stream ${locked.name} does not allow deleting messages: nothing was changed`,
+    )
+  }
 }

@@ -7,8 +7,8 @@ import {isObject, type JetStreamApi, type Json} from './api.ts'
 export type Requirement = {what: string; version: string}
 
 /**
- * The server versions that introduced the levels of the JetStream API (ADR-44); the first stands for servers newer than
- * any known here.
+ * The server versions that introduced the levels of the JetStream API (ADR-44); the first stands
+ * for servers newer than any known here.
  */
 const LEVELS: [level: number, version: string][] = [
   [6, '2.16.0'],
@@ -19,11 +19,12 @@ const LEVELS: [level: number, version: string][] = [
 ]
 
 /**
- * The version of the servers that answer JetStream requests: with a domain, an API prefix or a mixed cluster it can
- * differ from that of the connected server. If both are of the same series, this is the version of the connected
- * server, otherwise the first version of the series.
+ * The version of the servers that answer JetStream requests: with a domain, an API prefix or a
+ * mixed cluster it can differ from that of the connected server. If both are of the same series,
+ * this is the version of the connected server, otherwise the first version of the series.
  *
- * @throws as accountInfo; without access to the account information the connected server's version counts
+ * @throws as accountInfo; without access to the account information the connected server's version
+ *   counts
  */
 export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
   const connected = api.connection.info!.version
@@ -48,7 +49,8 @@ export async function isServerAtLeast(api: JetStreamApi, version: string): Promi
 const seriesOf = (version: string): string => version.split('.', 2).join('.')
 
 /**
- * Refuses features that the JetStream servers lack, because old servers silently drop unknown fields.
+ * Refuses features that the JetStream servers lack, because old servers silently drop unknown
+ * fields.
  *
  * @throws CliError naming each feature and the version it needs; as jetstreamVersion
  */
@@ -60,13 +62,19 @@ export async function checkFeatures(api: JetStreamApi, requirements: Requirement
 export function checkVersion(server: string, requirements: Requirement[]): void {
   const tooNew = newerThan(server, requirements)
   if (tooNew.length === 0) return
+
   // `2.10.0` can stand for any version of that series.
-  throw new CliError(`the server, version ${server.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`, {
-    hint: 'the required version is in brackets; update the server, or omit these features',
-  })
+  throw new CliError(
+    `the server, version ${server.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
+    {
+      hint: 'the required version is in brackets; update the server, or omit these features',
+    },
+  )
 }
 
-/** The features that a server version lacks, with the version they need: `--compression (2.10.0)`. */
+/**
+ * The features that a server version lacks, with the version they need: `--compression (2.10.0)`.
+ */
 export const newerThan = (server: string, requirements: Requirement[]): string[] =>
   requirements
     .filter(({version}) => compare(parseSemVer(server), parseSemVer(version)) < 0)
@@ -111,7 +119,11 @@ export type AccountInfo = Json &
     api?: {level?: number; total?: Integer; errors?: Integer; inflight?: Integer}
   }
 
-/** JetStream usage and limits of the account. @throws ApiError if JetStream is disabled for it */
+/**
+ * JetStream usage and limits of the account.
+ *
+ * @throws ApiError if JetStream is disabled for it
+ */
 export async function accountInfo(api: JetStreamApi): Promise<AccountInfo> {
   const {type: _, ...info} = await api.request('INFO')
   return info as AccountInfo
@@ -119,4 +131,7 @@ export async function accountInfo(api: JetStreamApi): Promise<AccountInfo> {
 
 /** The tiers of an account by name, which is the number of replicas: `R1`, `R3`. */
 export const listTiers = ({tiers}: AccountInfo): [string, Usage][] =>
-  Object.entries(isObject(tiers) ? tiers : {}).filter(([, usage]) => isObject(usage)) as [string, Usage][]
+  Object.entries(isObject(tiers) ? tiers : {}).filter(([, usage]) => isObject(usage)) as [
+    string,
+    Usage,
+  ][]

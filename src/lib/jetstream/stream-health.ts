@@ -5,7 +5,10 @@ import {hasOnlyDeadLetters} from './dead-letters.ts'
 import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
 import type {StreamConfig, StreamInfo} from './streams.ts'
 
-/** Servers contact mirrors and sources every few seconds. After this time without a response, they have stalled. */
+/**
+ * Servers contact mirrors and sources every few seconds. After this time without a response, they
+ * have stalled.
+ */
 const STALLED_MS = 30_000
 
 /** Finds present and imminent problems of a stream. */
@@ -24,7 +27,9 @@ export const streamWarnings = (info: StreamInfo): string[] =>
 function withoutConsumer(info: StreamInfo): HealthProblem[] {
   const {config, state} = info
   if (config.retention !== 'interest' || state.consumer_count > 0) return []
-  const last = isTime(state.last_ts) ? `; the last message came ${age(state.last_ts, serverClock(info))} ago` : ''
+  const last = isTime(state.last_ts)
+    ? `; the last message came ${age(state.last_ts, serverClock(info))} ago`
+    : ''
   return [critical('interest', `has no consumer, so it drops every message${last}`)]
 }
 
@@ -46,27 +51,45 @@ export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
     const evidence = `has ${share}% of its ${show(max!)}; ${effect}`
     problems.push(used >= max! ? critical('full', evidence) : warning('full', evidence))
   }
+
   add(state.messages, config.max_msgs, (max) => counted(max, 'message'))
   add(state.bytes, config.max_bytes, bytes)
+
   const {max_consumers: consumers = 0} = config
-  if (consumers > 0 && state.consumer_count >= consumers)
-    problems.push(warning('full', `has all of the ${counted(consumers, 'consumer')} that it allows`))
+  if (consumers > 0 && state.consumer_count >= consumers) {
+    problems.push(
+      warning('full', `has all of the ${counted(consumers, 'consumer')} that it allows`),
+    )
+  }
+
   return problems
 }
 
 function replication({mirror, sources}: StreamInfo): HealthProblem[] {
-  return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap(({name, error, lag = 0, active = -1}) => {
-    if (error) return [warning('mirrors', `cannot copy from ${name}: ${new ApiError(error).description}`)]
-    const silent = Number(active) / 1e6
-    const behind = lag > 0 ? `, ${counted(lag, 'message')} behind` : ''
-    if (silent > STALLED_MS) return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
-    return active < 0 && lag > 0 ? [warning('mirrors', `has never heard from ${name}${behind}`)] : []
-  })
+  return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap(
+    ({name, error, lag = 0, active = -1}) => {
+      if (error) {
+        return [warning('mirrors', `cannot copy from ${name}: ${new ApiError(error).description}`)]
+      }
+
+      const silent = Number(active) / 1e6
+      const behind = lag > 0 ? `, ${counted(lag, 'message')} behind` : ''
+      if (silent > STALLED_MS) {
+        return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
+      }
+
+      return active < 0 && lag > 0
+        ? [warning('mirrors', `has never heard from ${name}${behind}`)]
+        : []
+    },
+  )
 }
 
 function lost({state}: StreamInfo): HealthProblem[] {
   const count = state.lost?.msgs?.length ?? 0
-  return count > 0 ? [critical('lost', `has lost ${counted(count, 'message')} from its storage`)] : []
+  return count > 0
+    ? [critical('lost', `has lost ${counted(count, 'message')} from its storage`)]
+    : []
 }
 
 const NEAR_LIMIT = 0.9

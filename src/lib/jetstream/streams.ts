@@ -101,11 +101,17 @@ export type StreamInfo = Json & {
 /** Fields of responses that do not describe the stream. */
 const ENVELOPE = ['type', 'total', 'offset', 'limit', 'did_create']
 
-/** Reads a response. Missing counters become 0. @throws CliError if there is no configuration */
+/**
+ * Reads a response. Missing counters become 0.
+ *
+ * @throws CliError if there is no configuration
+ */
 export function readStreamInfo(answer: Json): StreamInfo {
   const {config, state} = answer
-  if (!isObject(config) || typeof config.name !== 'string')
+  if (!isObject(config) || typeof config.name !== 'string') {
     throw new CliError('cannot read the answer about a stream: it has no configuration')
+  }
+
   const info = Object.fromEntries(Object.entries(answer).filter(([key]) => !ENVELOPE.includes(key)))
   if (!isNamed(info.mirror)) delete info.mirror
   if (Array.isArray(info.sources)) info.sources = info.sources.filter(isNamed)
@@ -117,12 +123,20 @@ export const isNamed = (value: unknown): value is Json & {name: string} =>
 
 function readState(state: Json): StreamState {
   const count = (key: string) => readInteger(state[key])
-  const counters = {messages: count('messages'), bytes: count('bytes'), consumer_count: Number(count('consumer_count'))}
+  const counters = {
+    messages: count('messages'),
+    bytes: count('bytes'),
+    consumer_count: Number(count('consumer_count')),
+  }
   return {...state, ...counters, first_seq: count('first_seq'), last_seq: count('last_seq')}
 }
 
 /** @throws ApiError (3) if the stream does not exist */
-export async function streamInfo(api: JetStreamApi, name: string, timeout?: number): Promise<StreamInfo> {
+export async function streamInfo(
+  api: JetStreamApi,
+  name: string,
+  timeout?: number,
+): Promise<StreamInfo> {
   checkName('stream', name)
   return readStreamInfo(await api.request(`STREAM.INFO.${name}`, undefined, timeout))
 }
@@ -138,7 +152,8 @@ export async function pickStreamInfo(
 }
 
 /**
- * Checks that a stream exists, if the user may do so. Clusters do not respond to some requests if it does not.
+ * Checks that a stream exists, if the user may do so. Clusters do not respond to some requests if
+ * it does not.
  *
  * @throws ApiError (3)
  */
@@ -156,50 +171,88 @@ export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
 
 /** The names of all streams, or of those that store a subject, sorted. */
 export async function streamNames(api: JetStreamApi, subject?: string): Promise<string[]> {
-  const {items} = await explainFailure('could not list streams', api.list<string>('STREAM.NAMES', 'streams', {subject}))
+  const {items} = await explainFailure(
+    'could not list streams',
+    api.list<string>('STREAM.NAMES', 'streams', {subject}),
+  )
   return items.sort()
 }
 
-/** All streams, or those that store a subject. @throws CliError (9) if one cannot be reached */
-export async function listStreams(api: JetStreamApi, subject?: string): Promise<Listing<StreamInfo>> {
+/**
+ * All streams, or those that store a subject.
+ *
+ * @throws CliError (9) if one cannot be reached
+ */
+export async function listStreams(
+  api: JetStreamApi,
+  subject?: string,
+): Promise<Listing<StreamInfo>> {
   const listing = await listReachableStreams(api, subject)
   checkComplete(describeMissing(listing))
   return listing
 }
 
 /** Like `listStreams`, for callers that report the streams that cannot be reached themselves. */
-export async function listReachableStreams(api: JetStreamApi, subject?: string): Promise<Listing<StreamInfo>> {
-  const listing = await explainFailure('could not list streams', api.list<Json>('STREAM.LIST', 'streams', {subject}))
+export async function listReachableStreams(
+  api: JetStreamApi,
+  subject?: string,
+): Promise<Listing<StreamInfo>> {
+  const listing = await explainFailure(
+    'could not list streams',
+    api.list<Json>('STREAM.LIST', 'streams', {subject}),
+  )
   return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
 }
 
 export type Subject = {name: string; messages: Integer}
 
-/** The subjects of a stream with their message counts. The server returns up to 100,000 at a time. */
-export async function streamSubjects(api: JetStreamApi, name: string, filter = '>'): Promise<Subject[]> {
+/**
+ * The subjects of a stream with their message counts. The server returns up to 100,000 at a time.
+ */
+export async function streamSubjects(
+  api: JetStreamApi,
+  name: string,
+  filter = '>',
+): Promise<Subject[]> {
   checkName('stream', name)
   const {items} = await collectPages<Subject>(async (offset) => {
-    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {offset, subjects_filter: filter})
+    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {
+      offset,
+      subjects_filter: filter,
+    })
     const subjects = isObject(state) && isObject(state.subjects) ? state.subjects : {}
-    const list = Object.entries(subjects).map(([name, messages]) => ({name, messages: readInteger(messages)}))
+    const list = Object.entries(subjects).map(([name, messages]) => ({
+      name,
+      messages: readInteger(messages),
+    }))
     return {total, limit, offset, subjects: list}
   }, 'subjects')
   return items
 }
 
 /** The names of subjects page by page, to limit memory. */
-export async function* subjectPages(api: JetStreamApi, name: string, filter: string): AsyncGenerator<string[]> {
+export async function* subjectPages(
+  api: JetStreamApi,
+  name: string,
+  filter: string,
+): AsyncGenerator<string[]> {
   let before = 0
   for (let offset = 0; ; ) {
-    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {offset, subjects_filter: filter})
+    const {state, total, limit} = await api.request(`STREAM.INFO.${name}`, {
+      offset,
+      subjects_filter: filter,
+    })
     const count = Number(readInteger(total))
     const subjects = isObject(state) && isObject(state.subjects) ? Object.keys(state.subjects) : []
+
     if (count < before) {
-      // Subjects are sorted. After deletions, others may have moved to a page that was read already.
+      // Subjects are sorted. After deletions, others may have moved to a page that was read
+      // already.
       offset = Math.max(0, offset - (before - count))
       before = count
       continue
     }
+
     before = count
     if (subjects.length > 0) yield subjects
     offset += Number(readInteger(limit)) || subjects.length

@@ -10,8 +10,9 @@ import {frameEntry} from './entry.ts'
 import {refuseMirror} from './write.ts'
 
 /**
- * Removes the history of deleted keys, and their markers if these are older than `age` milliseconds. Younger markers
- * are kept for clients that have not seen them yet (ADR-8). A key that is set meanwhile keeps its new value.
+ * Removes the history of deleted keys, and their markers if these are older than `age`
+ * milliseconds. Younger markers are kept for clients that have not seen them yet (ADR-8). A key
+ * that is set meanwhile keeps its new value.
  *
  * @param announcement without one, it only counts what would be removed
  * @returns the number of deleted keys with something to remove, and of removed messages
@@ -25,6 +26,7 @@ export async function compact(
   refuseMirror(bucket)
   const {api, stream, name} = bucket
   const {end} = await ofBucket(KV, name, currentEnd(api, stream, warn))
+
   const oldest = Date.now() - age
   const requests: {filter: string; seq: Integer}[] = []
   const kept = new Set<string>()
@@ -35,7 +37,13 @@ export async function compact(
     if (created >= oldest) kept.add(frame.subject)
     requests.push({filter: frame.subject, seq: created < oldest ? plus(revision, 1) : revision})
   }
-  const slice = {stream, subjects: [bucket.subject('>')], start: {lastPerSubject: true} as const, end}
+
+  const slice = {
+    stream,
+    subjects: [bucket.subject('>')],
+    start: {lastPerSubject: true} as const,
+    end,
+  }
   if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
   const counts = announcement
     ? await purgeSubjects(api, KV, name, requests, announcement)
@@ -44,8 +52,14 @@ export async function compact(
 }
 
 /** The number of revisions of each deleted key, without the markers that are kept. */
-async function countRevisions(bucket: Bucket, deleted: {filter: string}[], kept: Set<string>): Promise<Integer[]> {
+async function countRevisions(
+  bucket: Bucket,
+  deleted: {filter: string}[],
+  kept: Set<string>,
+): Promise<Integer[]> {
   const subjects = await streamSubjects(bucket.api, bucket.stream, bucket.subject('>'))
   const counts = new Map(subjects.map(({name, messages}) => [name, messages]))
-  return deleted.map(({filter}) => greatest(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)))
+  return deleted.map(({filter}) =>
+    greatest(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),
+  )
 }

@@ -72,7 +72,10 @@ const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
  */
 export function newKvConfig(bucket: string, options: Options): StreamConfig {
   const {mirror, 'mirror-domain': domain} = options
-  if (domain !== undefined && mirror === undefined) throw new UsageError('--mirror-domain needs --mirror')
+  if (domain !== undefined && mirror === undefined) {
+    throw new UsageError('--mirror-domain needs --mirror')
+  }
+
   const base: StreamConfig = {
     ...newStream(toStreamName(KV, bucket)),
     max_msgs_per_subject: 1,
@@ -84,18 +87,29 @@ export function newKvConfig(bucket: string, options: Options): StreamConfig {
   return changeKvConfig(base, bucket, options)
 }
 
-/** Changes the settings that are given as flags, and no others. @throws as newKvConfig */
-export function changeKvConfig(before: StreamConfig, bucket: string, options: Options): StreamConfig {
+/**
+ * Changes the settings that are given as flags, and no others.
+ *
+ * @throws as newKvConfig
+ */
+export function changeKvConfig(
+  before: StreamConfig,
+  bucket: string,
+  options: Options,
+): StreamConfig {
   const {'max-value-size': size, 'mirror-domain': domain} = options
-  if (size !== undefined && size > MAX_VALUE_SIZE)
+  if (size !== undefined && size > MAX_VALUE_SIZE) {
     throw new UsageError(
       `--max-value-size: ${size} bytes are more than the server can limit`,
       `at most ${MAX_VALUE_SIZE}`,
     )
+  }
+
   const isDetached = options['no-mirror'] && before.mirror
   const base = isDetached
     ? {...before, mirror: undefined, mirror_direct: false, subjects: [subjectsOf(bucket)]}
     : before
+
   const config = applyBucketOptions(base, options, {
     mirror: (name: string): StreamSource => ({
       name: toStreamName(KV, bucketName(name)),
@@ -103,23 +117,39 @@ export function changeKvConfig(before: StreamConfig, bucket: string, options: Op
     }),
     sources: (names: string[]) => addSources(base, bucket, names),
   })
+
   // A mirror has no duplicate window, and the server sets no default for a stream with sources.
-  return isDetached && config.sources?.length ? {...config, duplicate_window: defaultWindow(config)} : config
+  return isDetached && config.sources?.length
+    ? {...config, duplicate_window: defaultWindow(config)}
+    : config
 }
 
-/** Adds buckets as sources, unless they are sources already. Their keys are stored under the name of this bucket. */
-function addSources({mirror, sources}: StreamConfig, bucket: string, names: string[]): StreamSource[] {
-  if (mirror)
+/**
+ * Adds buckets as sources, unless they are sources already. Their keys are stored under the name of
+ * this bucket.
+ */
+function addSources(
+  {mirror, sources}: StreamConfig,
+  bucket: string,
+  names: string[],
+): StreamSource[] {
+  if (mirror) {
     throw new UsageError(
       `--source: ${bucket} is a mirror, which has no sources`,
       '--no-mirror makes it an ordinary bucket',
     )
+  }
+
   const all = [...(sources ?? [])]
   for (const source of names.map(bucketName)) {
     const stream = toStreamName(KV, source)
     if (all.some(({name, external}) => name === stream && !external)) continue
-    all.push({name: stream, subject_transforms: [{src: subjectsOf(source), dest: subjectsOf(bucket)}]})
+    all.push({
+      name: stream,
+      subject_transforms: [{src: subjectsOf(source), dest: subjectsOf(bucket)}],
+    })
   }
+
   return all
 }
 
@@ -172,7 +202,11 @@ function configuration({config, state}: StreamInfo): Row[] {
   ]
 }
 
-function originRows(label: string, {name, external}: StreamSource, state: SourceState | null | undefined): Row[] {
+function originRows(
+  label: string,
+  {name, external}: StreamSource,
+  state: SourceState | null | undefined,
+): Row[] {
   const {lag = 0, active, error} = state ?? {}
   return [
     [label, toBucketName(KV, name) ?? name],

@@ -13,23 +13,29 @@ import {exportBucket} from './export.ts'
 import {BucketImport} from './import.ts'
 
 /**
- * Renames the keys of a former mirror, which are stored under the name of the origin. They are stored again as keys of
- * this bucket; then the old messages are removed.
+ * Renames the keys of a former mirror, which are stored under the name of the origin. They are
+ * stored again as keys of this bucket; then the old messages are removed.
  *
  * @param before the bucket when it was a mirror
- * @returns the numbers of stored entries and of removed messages; 0 if the keys have the right names already
- * @throws CliError with the commands that complete the renaming, if not all entries could be stored; nothing is removed
- *   then
+ * @returns the numbers of stored entries and of removed messages; 0 if the keys have the right
+ *   names already
+ * @throws CliError with the commands that complete the renaming, if not all entries could be
+ *   stored; nothing is removed then
  */
 export async function adoptKeys(
   api: JetStreamApi,
   before: StreamInfo,
-  {signal, warn, announcement}: {signal: AbortSignal; warn: (text: string) => void; announcement: Announcement},
+  {
+    signal,
+    warn,
+    announcement,
+  }: {signal: AbortSignal; warn: (text: string) => void; announcement: Announcement},
 ): Promise<{stored: number; removed: Integer}> {
   const mirrored = Bucket.of(api, before)
   const {name, stream, prefix} = mirrored
   const own = await Bucket.open(api, name)
   if (own.prefix === prefix) return {stored: 0, removed: 0}
+
   const history = Number(before.config.max_msgs_per_subject ?? 1) > 1
   const file = join(tmpdir(), `nats-kv-${name}-${crypto.randomUUID()}.ndjson`)
   try {
@@ -44,12 +50,15 @@ export async function adoptKeys(
     return {stored, removed}
   } catch (error) {
     const {message, exitCode} = error as CliError
-    throw new CliError(`what ${name} has copied is still under ${prefix}>, not under its own keys: ${message}`, {
-      exitCode,
-      hint: existsSync(file)
-        ? `store it again: nats kv import ${name} ${file}; then remove it there: nats stream purge ${stream} --subject '${prefix}>'`
-        : `it can be read there: nats stream cat ${stream} --subject '${prefix}>'`,
-      cause: error,
-    })
+    throw new CliError(
+      `what ${name} has copied is still under ${prefix}>, not under its own keys: ${message}`,
+      {
+        exitCode,
+        hint: existsSync(file)
+          ? `store it again: nats kv import ${name} ${file}; then remove it there: nats stream purge ${stream} --subject '${prefix}>'`
+          : `it can be read there: nats stream cat ${stream} --subject '${prefix}>'`,
+        cause: error,
+      },
+    )
   }
 }

@@ -12,32 +12,48 @@ export type KeyDifference = {
   revisions: [Integer | null, Integer | null]
 }
 
-type DiffOptions = Omit<ScanOptions, 'headersOnly'> & {output: OutputStream; report(difference: KeyDifference): void}
+type DiffOptions = Omit<ScanOptions, 'headersOnly'> & {
+  output: OutputStream
+  report(difference: KeyDifference): void
+}
 export type DiffCounts = {equal: number} & Record<KeyDifference['difference'], number>
 
 /**
- * Compares the values of two buckets and reports the differences to `report`, which writes them to `output`. A key that
- * is changed meanwhile may be reported.
+ * Compares the values of two buckets and reports the differences to `report`, which writes them to
+ * `output`. A key that is changed meanwhile may be reported.
  *
- * Keys and values are not kept in memory, only about 50 bytes per key of the first bucket: a fingerprint of the key,
- * its revision, and 96 bits of the SHA-256 of its value. If the second bucket lacks keys, the first is read again for
- * their names.
+ * Keys and values are not kept in memory, only about 50 bytes per key of the first bucket: a
+ * fingerprint of the key, its revision, and 96 bits of the SHA-256 of its value. If the second
+ * bucket lacks keys, the first is read again for their names.
  *
  * @throws as scanKeys
  */
-export async function diffBuckets(first: Bucket, second: Bucket, {output, report, ...options}: DiffOptions) {
+export async function diffBuckets(
+  first: Bucket,
+  second: Bucket,
+  {output, report, ...options}: DiffOptions,
+) {
   const counts = {equal: 0, only_first: 0, only_second: 0, value: 0}
-  const differs = (difference: KeyDifference['difference'], key: Buffer, ...revisions: KeyDifference['revisions']) => {
+  const differs = (
+    difference: KeyDifference['difference'],
+    key: Buffer,
+    ...revisions: KeyDifference['revisions']
+  ) => {
     counts[difference]++
     report({key: key.toString(), difference, revisions})
   }
+
   type Entry = (key: Buffer, revision: Integer, value: Buffer) => void
   const read = (bucket: Bucket, headersOnly: boolean, entry: Entry) => {
     const prefix = Buffer.byteLength(bucket.prefix)
     return writeMessages(
       output,
       ({chunk, subjectStart, subjectEnd, start, end}, {sequence}) =>
-        entry(chunk.subarray(subjectStart + prefix, subjectEnd), sequence, chunk.subarray(start, end)),
+        entry(
+          chunk.subarray(subjectStart + prefix, subjectEnd),
+          sequence,
+          chunk.subarray(start, end),
+        ),
       (receiver) => scanKeys(bucket, receiver, {...options, headersOnly}),
     )
   }
@@ -45,10 +61,12 @@ export async function diffBuckets(first: Bucket, second: Bucket, {output, report
   const index = new KeyIndex()
   const revisions: Integer[] = []
   const digests: [number[], number[]] = [[], []]
+
   const digestOf = (value: Buffer): [number, number] => {
     const digest = hash('sha256', value, 'buffer')
     return [digest.readUIntBE(0, 6), digest.readUIntBE(6, 6)]
   }
+
   await read(first, false, (key, revision, value) => {
     if (index.add(key) < 0) return
     revisions.push(revision)

@@ -13,7 +13,11 @@ import {dateTime} from '../output/human.ts'
 import type {Delivered} from '../wire/receiver.ts'
 import {type Frame, hasBytes} from '../wire/scanner.ts'
 
-/** Checks a key to be written (ADR-8). @throws UsageError */
+/**
+ * Checks a key to be written (ADR-8).
+ *
+ * @throws UsageError
+ */
 export function checkNewKey(key: string): string {
   if (/^[-/=\w]+(\.[-/=\w]+)*$/.test(key)) return key
   throw new UsageError(
@@ -23,25 +27,35 @@ export function checkNewKey(key: string): string {
 }
 
 /**
- * Checks a key to be read or deleted. Other clients may have stored keys that `checkNewKey` refuses (`a~b`).
+ * Checks a key to be read or deleted. Other clients may have stored keys that `checkNewKey` refuses
+ * (`a~b`).
  *
  * @throws UsageError
  */
-export const checkKey = (key: string): string => checkSubject(refusePartialWildcards(key, 'key'), 'key')
+export const checkKey = (key: string): string =>
+  checkSubject(refusePartialWildcards(key, 'key'), 'key')
 
 /** Like `checkKey`, but allows wildcards: `orders.*`. */
-export const checkPattern = (key: string) => checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
+export const checkPattern = (key: string) =>
+  checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
 
 export const isPattern = (key: string): boolean => /(^|\.)[*>](\.|$)/.test(key)
 
 /** Empty keys are not checked here, because usage.ts refuses empty arguments of all commands. */
 const checked = (check: (key: string) => string, description: string) =>
-  Args.string({required: true, description, parse: async (key) => (key.trim() === '' ? key : check(key))})
+  Args.string({
+    required: true,
+    description,
+    parse: async (key) => (key.trim() === '' ? key : check(key)),
+  })
 
 export const newKeyArg = checked(checkNewKey, 'Key')
 export const keyArg = checked(checkKey, 'Key')
 export const patternArg = checked(checkPattern, 'Key, or a pattern with wildcards')
-export const patternsArg = Args.string({multiple: true, description: 'Only these keys (wildcards allowed)'})
+export const patternsArg = Args.string({
+  multiple: true,
+  description: 'Only these keys (wildcards allowed)',
+})
 
 /** The value to write; '' if it is to be read from stdin. */
 export const valueArg = Args.string({
@@ -50,25 +64,40 @@ export const valueArg = Args.string({
   parse: async (input) => (input === '-' ? '' : input),
 })
 
-export const ttl = (what: string) => nanoseconds({summary: `${what} after this time, in whole seconds`})
+export const ttl = (what: string) =>
+  nanoseconds({summary: `${what} after this time, in whole seconds`})
 
 /** Help text of the commands that write a new value of an existing key. */
 export const TTL_NOTE =
   'A TTL applies to a single value. The new value has none, even if the key was created with --ttl.'
 
 /**
- * Selects the subjects to read for some keys (wildcards allowed; all if empty). Consumers support several subjects
- * since server 2.10, but no overlapping ones. Otherwise all keys are read, and `wanted` selects the right ones.
+ * Selects the subjects to read for some keys (wildcards allowed; all if empty). Consumers support
+ * several subjects since server 2.10, but no overlapping ones. Otherwise all keys are read, and
+ * `wanted` selects the right ones.
  */
-export function keyFilter(bucket: Bucket, patterns: string[]): {subjects: string[]; wanted?: (key: string) => boolean} {
+export function keyFilter(
+  bucket: Bucket,
+  patterns: string[],
+): {subjects: string[]; wanted?: (key: string) => boolean} {
   const unique = patterns.length > 0 ? [...new Set(patterns)] : ['>']
-  const needed = unique.filter((pattern) => !unique.some((other) => other !== pattern && covers(other, pattern)))
+  const needed = unique.filter(
+    (pattern) => !unique.some((other) => other !== pattern && covers(other, pattern)),
+  )
+
   // Servers before 2.10 do not send the time with the information about a stream.
   const areSupported = Boolean(bucket.info?.ts)
-  const isDisjoint = needed.every((one, i) => !needed.slice(i + 1).some((other) => overlap(one, other)))
-  if (needed.length === 1 || (areSupported && isDisjoint))
+  const isDisjoint = needed.every(
+    (one, i) => !needed.slice(i + 1).some((other) => overlap(one, other)),
+  )
+  if (needed.length === 1 || (areSupported && isDisjoint)) {
     return {subjects: needed.map((pattern) => bucket.subject(pattern))}
-  return {subjects: [bucket.subject('>')], wanted: (key) => needed.some((pattern) => covers(pattern, key))}
+  }
+
+  return {
+    subjects: [bucket.subject('>')],
+    wanted: (key) => needed.some((pattern) => covers(pattern, key)),
+  }
 }
 
 export type Entry = {
@@ -87,21 +116,36 @@ export type Entry = {
 }
 
 /** Reads an entry from a received message. Its value is only valid as long as the frame. */
-export function frameEntry(bucket: Bucket, frame: Frame, {sequence, time}: Delivered): Entry | undefined {
+export function frameEntry(
+  bucket: Bucket,
+  frame: Frame,
+  {sequence, time}: Delivered,
+): Entry | undefined {
   const key = bucket.keyOf(frame.subject)
   if (key === undefined) return undefined
+
   const headers = frame.headersStart === frame.start ? undefined : decodeHeaders(frame.headers)
   const value = frame.body
-  return {bucket: bucket.name, key, revision: sequence, ...readOperation(headers), created: time, value, headers}
+  return {
+    bucket: bucket.name,
+    key,
+    revision: sequence,
+    ...readOperation(headers),
+    created: time,
+    value,
+    headers,
+  }
 }
 
 /** Whether a message is a value, and not the marker of a deleted or expired key. */
 export function isValue(frame: Frame): boolean {
   const {chunk, headersStart, start} = frame
   // Decoding all headers takes much longer.
-  for (let i = headersStart; i < start; i++)
-    if (chunk[i] === LF && (hasBytes(chunk, i + 1, OPERATION) || hasBytes(chunk, i + 1, REASON)))
+  for (let i = headersStart; i < start; i++) {
+    if (chunk[i] === LF && (hasBytes(chunk, i + 1, OPERATION) || hasBytes(chunk, i + 1, REASON))) {
       return readOperation(decodeHeaders(frame.headers)).operation === 'PUT'
+    }
+  }
   return true
 }
 
@@ -111,16 +155,21 @@ const REASON = Buffer.from('Nats-Marker-Reason')
 const SIZE = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
 const END_OF_HEADERS = Buffer.from('\r\n\r\n').length
 
-/** The size of an omitted body, if `Nats-Msg-Size` is the only header. This is faster than decoding all headers. */
+/**
+ * The size of an omitted body, if `Nats-Msg-Size` is the only header. This is faster than decoding
+ * all headers.
+ */
 function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined {
   const digits = headersStart + SIZE.length
   if (start <= digits || !hasBytes(chunk, headersStart, SIZE)) return undefined
+
   let size = 0
   for (let i = digits; i < start - END_OF_HEADERS; i++) {
     const digit = chunk[i]! - 48
     if (digit < 0 || digit > 9) return undefined
     size = 10 * size + digit
   }
+
   return size
 }
 
@@ -171,19 +220,22 @@ export function toRecord(entry: Entry): EntryRecord {
 }
 
 /**
- * Whether a header describes the value, such as Content-Type. It is written again when the value is. Other headers only
- * apply to the message that was stored, such as an expected revision or a message ID.
+ * Whether a header describes the value, such as Content-Type. It is written again when the value
+ * is. Other headers only apply to the message that was stored, such as an expected revision or a
+ * message ID.
  */
 export const describesValue = ([name]: HeaderList[number]) => !/^(Nats-|KV-Operation$)/.test(name)
 
 /** Whether a header belongs to an entry: those that describe the value, and its TTL (ADR-48). */
-export const isKept = (header: HeaderList[number]) => header[0] === 'Nats-TTL' || describesValue(header)
+export const isKept = (header: HeaderList[number]) =>
+  header[0] === 'Nats-TTL' || describesValue(header)
 
 /** An entry as a line of JSON (docs/output.md). */
 export const entryLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
 
 /** Renders valid UTF-8 as text, and other values as base64. */
-export const shownValue = (value: Buffer): string => value.toString(isUtf8(value) ? 'utf8' : 'base64')
+export const shownValue = (value: Buffer): string =>
+  value.toString(isUtf8(value) ? 'utf8' : 'base64')
 
 export function renderEntry({bucket, key, revision, created, value}: Entry): string {
   const head = `${bucket} > ${key} revision: ${revision} created @ ${dateTime(new Date(created))}\n`

@@ -39,12 +39,14 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
   const output = new OutputStream(fd)
   const {wanted} = keyFilter(bucket, keys)
   let count = 0
+
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (!entry || wanted?.(entry.key) === false) return
     output.writeText(entryLine(entry))
     count++
   }
+
   await writeMessages<unknown>(output, message, (receiver) =>
     history ? readRevisions(bucket, keys, receiver, options) : scanKeys(bucket, receiver, options),
   )
@@ -52,12 +54,17 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
   return count
 }
 
-/** Writes to a temporary file and renames it when it is complete. Pipes and devices are written directly. */
+/**
+ * Writes to a temporary file and renames it when it is complete. Pipes and devices are written
+ * directly.
+ */
 async function writeFileAtomically<T>(path: string, work: (fd: number) => Promise<T>): Promise<T> {
   const stream = streamAt(path)
   if (typeof stream === 'number') return work(stream)
+
   const target = stream ?? followLink(path)
   if (!stream) removeAbandoned(target)
+
   const written = stream ?? partialPath(target)
   const fd = openOutput(written, stream ? 'w' : 'wx', path)
   try {
@@ -75,7 +82,10 @@ function openOutput(written: string, flags: string, path: string): number {
     return openSync(written, flags, 0o600)
   } catch (error) {
     const {code, message} = error as NodeJS.ErrnoException
-    const reason = code === 'ENOENT' ? `there is no folder ${dirname(path)}` : message.replace(/, open '.*'$/, '')
+    const reason =
+      code === 'ENOENT'
+        ? `there is no folder ${dirname(path)}`
+        : message.replace(/, open '.*'$/, '')
     throw new CliError(`cannot write ${path}: ${reason}`, {cause: error})
   }
 }

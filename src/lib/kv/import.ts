@@ -13,7 +13,14 @@ import {encodeHeaders, type HeaderList} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {counted, number} from '../output/human.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {countedEntries, createEntryHeaders, isBlank, type NewEntry, readInput, readLine} from './record.ts'
+import {
+  countedEntries,
+  createEntryHeaders,
+  isBlank,
+  type NewEntry,
+  readInput,
+  readLine,
+} from './record.ts'
 import {KeyIndex, scanKeys} from './scan.ts'
 import {revisionHeader} from './write.ts'
 
@@ -37,15 +44,21 @@ type ImportOptions = {
   warn(text: string): void
 }
 
-type ImportResult = {bucket: string; stored: number; skipped: number; refused: number; next_line?: number}
+type ImportResult = {
+  bucket: string
+  stored: number
+  skipped: number
+  refused: number
+  next_line?: number
+}
 
 type Pending = Outgoing & {key: string; line: number; isRetry?: boolean}
 
 /**
  * Stores entries, one JSON object per line, with many in flight.
  *
- * Messages have IDs: after a reconnect or a new leader they are sent again, but stored once. That may change their
- * order, so only one entry of each key is in flight.
+ * Messages have IDs: after a reconnect or a new leader they are sent again, but stored once. That
+ * may change their order, so only one entry of each key is in flight.
  */
 export class BucketImport {
   stored = 0
@@ -72,6 +85,7 @@ export class BucketImport {
     this.options = options
     this.existing = existingKeys(bucket, {warn: options.warn, interrupt: options.signal})
     const window = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
+
     this.publisher = new StreamPublisher(bucket.api, {
       signal: AbortSignal.any([options.signal, this.stop.signal]),
       outOfOrder: true,
@@ -82,8 +96,11 @@ export class BucketImport {
         this.settle(entry)
       },
       onRefused: (entry, error) => {
-        if (options.skipExisting && error.exitCode === ExitCode.Conflict) void this.resolveConflict(entry, error)
-        else this.refuse(entry, error)
+        if (options.skipExisting && error.exitCode === ExitCode.Conflict) {
+          void this.resolveConflict(entry, error)
+        } else {
+          this.refuse(entry, error)
+        }
       },
       onBatchEnd: () => this.condition.wake(),
     })
@@ -93,7 +110,9 @@ export class BucketImport {
    * @param openInput opens the input, which ends when the signal is aborted
    * @throws CliError if not everything is stored, after a warning with the line to continue from
    */
-  async importAll(openInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>): Promise<ImportResult> {
+  async importAll(
+    openInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+  ): Promise<ImportResult> {
     const {signal} = this.options
     const ended = AbortSignal.any([signal, this.stop.signal])
     try {
@@ -102,6 +121,7 @@ export class BucketImport {
       // Aborting the input causes an error, too.
       if (!ended.aborted) this.fail(this.lastDone + 1, error as CliError)
     }
+
     const isSettled = () => this.pending.size === 0
     if (!signal.aborted) await this.condition.until(() => isSettled() || signal.aborted)
     if (signal.aborted) await this.condition.until(isSettled, LAST_WAIT_MS)
@@ -120,12 +140,16 @@ export class BucketImport {
           if (this.existing.has(key)) {
             this.skipped++
           } else {
-            // Wait only if necessary, because messages that are sent without a pause leave in one write.
-            if (pendingKeys.has(key)) await condition.until(() => !pendingKeys.has(key) || ended.aborted)
+            // Wait only if necessary, because messages that are sent without a pause leave in one
+            // write.
+            if (pendingKeys.has(key)) {
+              await condition.until(() => !pendingKeys.has(key) || ended.aborted)
+            }
             if (publisher.full) await publisher.ready()
             if (!ended.aborted) this.sendEntry(entry)
           }
         }
+
         if (ended.aborted) return
         this.lastDone = this.line
       }
@@ -138,13 +162,21 @@ export class BucketImport {
     const headers = createEntryHeaders(entry)
     if (this.options.skipExisting) headers.unshift(revisionHeader(0))
     const withId: HeaderList = [...headers, [ID, `${this.run}.${line}`]]
-    // The size limit of a bucket includes headers. Without the ID, the import stops at this line if the connection is
-    // lost.
+
+    // The size limit of a bucket includes headers. Without the ID, the import stops at this line if
+    // the connection is lost.
     const limit = Number(bucket.info?.config.max_msg_size ?? -1)
     const fits = limit < 0 || data.length + encodeHeaders(withId)!.length <= limit
     this.pending.set(line, key)
     this.pendingKeys.add(key)
-    this.publisher.send({subject: bucket.targetSubject(key), data, headers: fits ? withId : headers, key, line})
+
+    this.publisher.send({
+      subject: bucket.targetSubject(key),
+      data,
+      headers: fits ? withId : headers,
+      key,
+      line,
+    })
   }
 
   private settle({line, key}: Pending): void {
@@ -156,9 +188,13 @@ export class BucketImport {
     const {line, key} = entry
     this.settle(entry)
     this.refused++
-    if (this.refused <= MAX_LISTED)
+
+    if (this.refused <= MAX_LISTED) {
       this.options.warn(`Not stored: line ${number(line)}, key ${quote(key)}: ${error.message}`)
-    const isEntryError = error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : isTooLarge(error)
+    }
+
+    const isEntryError =
+      error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : isTooLarge(error)
     if (!isEntryError) this.fail(line, error)
   }
 
@@ -173,7 +209,10 @@ export class BucketImport {
     const {api, stream} = this.bucket
     try {
       const hasValue = entry.isRetry || (await this.existing.hasAfterConflict(entry.key))
-      const last = hasValue ? undefined : await getMessage(api, stream, {last_by_subj: this.bucket.subject(entry.key)})
+      const last = hasValue
+        ? undefined
+        : await getMessage(api, stream, {last_by_subj: this.bucket.subject(entry.key)})
+
       if (last && readOperation(toMessage(last).headers).operation !== 'PUT') {
         await this.sendAgain(entry, last.seq)
       } else {
@@ -190,8 +229,12 @@ export class BucketImport {
     const {publisher} = this
     if (publisher.full) await publisher.ready()
     if (this.options.signal.aborted) return
+
     const [, ...others] = entry.headers!
-    const headers = others.map(([name, value]): HeaderList[0] => [name, name === ID ? `${value}.2` : value])
+    const headers = others.map(([name, value]): HeaderList[0] => [
+      name,
+      name === ID ? `${value}.2` : value,
+    ])
     publisher.send({...entry, isRetry: true, headers: [revisionHeader(revision), ...headers]})
   }
 
@@ -208,20 +251,28 @@ export class BucketImport {
     const {signal, warn} = this.options
     const result = {bucket: this.bucket.name, stored, skipped, refused, next_line: nextLine}
     if (refused > MAX_LISTED) warn(`Not stored: ${counted(refused - MAX_LISTED, 'more line')}`)
+
     if (nextLine !== undefined) {
       const done = nextLine > 1 ? `All lines before ${nextLine} are done` : 'No line is done'
       warn(`${done}, ${countedEntries(stored)} stored: --from-line ${nextLine} goes on there`)
     }
+
     if (signal.aborted) throw signal.reason
     const isPartial = stored + skipped > 0
     if (!failure && refused === 0) return result
-    if (!failure)
-      throw new CliError(`${number(refused)} of ${countedEntries(refused + stored + skipped)} not stored`, {
-        exitCode: isPartial ? ExitCode.Partial : ExitCode.Failed,
-        result,
-      })
+    if (!failure) {
+      throw new CliError(
+        `${number(refused)} of ${countedEntries(refused + stored + skipped)} not stored`,
+        {
+          exitCode: isPartial ? ExitCode.Partial : ExitCode.Failed,
+          result,
+        },
+      )
+    }
+
     const {line, error} = failure
     if (!(error instanceof CliError)) throw error
+
     const isInvalidInput = error.exitCode === ExitCode.Failed && refused === 0
     throw new CliError(`line ${number(line)}: ${error.message}`, {
       exitCode: isPartial ? ExitCode.Partial : isInvalidInput ? ExitCode.Usage : error.exitCode,
@@ -242,7 +293,10 @@ const MAX_LOOKUPS = 500
 /** How long (ms) the result is used: keys may be deleted meanwhile. */
 const VALIDITY_MS = 10_000
 
-/** Finds out which keys of a bucket have a value. After many conflicts, all of them are read at once. */
+/**
+ * Finds out which keys of a bucket have a value. After many conflicts, all of them are read at
+ * once.
+ */
 function existingKeys(bucket: Bucket, context: ReadContext) {
   let keys = new KeyIndex()
   let validUntil = 0
@@ -254,6 +308,7 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
     const message: Receiver['message'] = ({chunk, subjectStart, subjectEnd}) => {
       found.add(chunk, subjectStart, subjectEnd)
     }
+
     // Without the permission to read all keys, they are looked up one by one.
     await ifPermitted(scanKeys(bucket, {message}, {...context, keys: [], headersOnly: true}))
     keys = found
@@ -261,8 +316,11 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
     conflicts = 0
     reading = undefined
   }
+
   /** Whether a key is known to have a value. */
-  const has = (key: string) => performance.now() < validUntil && keys.find(Buffer.from(bucket.subject(key))) >= 0
+  const has = (key: string) =>
+    performance.now() < validUntil && keys.find(Buffer.from(bucket.subject(key))) >= 0
+
   /**
    * Like `has`, for a key that could not be created. After many conflicts, all keys are read first.
    *
@@ -275,5 +333,6 @@ function existingKeys(bucket: Bucket, context: ReadContext) {
     }
     return has(key)
   }
+
   return {has, hasAfterConflict}
 }

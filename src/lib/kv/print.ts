@@ -8,9 +8,15 @@ type DecodedEntry = Entry & Pick<Message, 'inspect'>
 /** Decodes the value of an entry. Markers of deleted keys have none. */
 export function decodeEntry(entry: Entry, decoder: Decoder | undefined): DecodedEntry {
   if (!decoder || entry.operation !== 'PUT') return entry
+
   const message = toMessage(entry)
   decoder.apply(message)
-  return {...entry, value: message.data as Buffer, decoded: message.decoded, inspect: message.inspect}
+  return {
+    ...entry,
+    value: message.data as Buffer,
+    decoded: message.decoded,
+    inspect: message.inspect,
+  }
 }
 
 const toMessage = ({bucket, key, value, headers, inspect}: DecodedEntry): Message => ({
@@ -22,4 +28,9 @@ const toMessage = ({bucket, key, value, headers, inspect}: DecodedEntry): Messag
 
 /** Writes an entry with --format. */
 export const formatEntry = (format: Format, entry: DecodedEntry): Buffer =>
-  format.render({...entry, message: toMessage(entry), time: entry.created, sequence: entry.revision})
+  format.render({
+    ...entry,
+    message: toMessage(entry),
+    time: entry.created,
+    sequence: entry.revision,
+  })

@@ -7,20 +7,29 @@ import {getDirect, toReceived} from '../jetstream/read/direct-message.ts'
 import {getMessage, type MessageQuery} from '../jetstream/read/get.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
-/** The newest entry of a key, perhaps a delete marker. The leader is asked, because replicas may be behind. */
-export const newestEntry = (bucket: Bucket, key: string) => find(bucket, {last_by_subj: bucket.subject(key)})
+/**
+ * The newest entry of a key, perhaps a delete marker. The leader is asked, because replicas may be
+ * behind.
+ */
+export const newestEntry = (bucket: Bucket, key: string) =>
+  find(bucket, {last_by_subj: bucket.subject(key)})
 
 /**
  * The newest value of a key, or its value at a revision.
  *
- * @throws NotFoundError (3) if there is none, it was deleted or expired, or the revision belongs to another key
+ * @throws NotFoundError (3) if there is none, it was deleted or expired, or the revision belongs to
+ *   another key
  */
-export const currentValue = async (bucket: Bucket, key: string, revision: Integer = 0): Promise<Entry> =>
+export const currentValue = async (
+  bucket: Bucket,
+  key: string,
+  revision: Integer = 0,
+): Promise<Entry> =>
   checkValue(bucket, await find(bucket, queryFor(bucket, key, revision)), key, revision)
 
 /**
- * Like `currentValue`, for commands that only show the value: without a leader, it is read from a replica, with a
- * warning that it may be old.
+ * Like `currentValue`, for commands that only show the value: without a leader, it is read from a
+ * replica, with a warning that it may be old.
  *
  * @throws as Bucket.open and currentValue
  */
@@ -32,6 +41,7 @@ export async function readShownValue(
 ): Promise<Entry> {
   const assumed = Bucket.assume(api, name)
   const query = queryFor(assumed, key, revision)
+
   // Requested at the same time as the information about the bucket, which only matters for mirrors.
   const early = find(assumed, query)
   early.catch(() => {})
@@ -49,10 +59,14 @@ export async function readShownValue(
 }
 
 /**
- * Whether a key that is to be deleted has a value. If not, this prints a notice instead of failing. If the value cannot
- * be read, the key is assumed to have one.
+ * Whether a key that is to be deleted has a value. If not, this prints a notice instead of failing.
+ * If the value cannot be read, the key is assumed to have one.
  */
-export async function checkHasValue(bucket: Bucket, key: string, notice: (text: string) => void): Promise<boolean> {
+export async function checkHasValue(
+  bucket: Bucket,
+  key: string,
+  notice: (text: string) => void,
+): Promise<boolean> {
   try {
     await currentValue(bucket, key)
   } catch (error) {
@@ -66,12 +80,22 @@ export async function checkHasValue(bucket: Bucket, key: string, notice: (text: 
 const queryFor = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>
   revision > 0 ? {seq: revision} : {last_by_subj: bucket.subject(key)}
 
-function checkValue({name}: Bucket, entry: Entry | undefined, key: string, revision: Integer): Entry {
+function checkValue(
+  {name}: Bucket,
+  entry: Entry | undefined,
+  key: string,
+  revision: Integer,
+): Entry {
   const notFound = `key not found: ${name} > ${key}`
-  if (entry?.key !== key) throw new NotFoundError(revision > 0 ? `${notFound} at revision ${revision}` : notFound)
+  if (entry?.key !== key) {
+    throw new NotFoundError(revision > 0 ? `${notFound} at revision ${revision}` : notFound)
+  }
+
   const {operation, marker} = entry
   if (operation === 'PUT') return entry
-  const reason = marker === 'MaxAge' ? 'expired' : operation === 'DELETE' ? 'was deleted' : 'was purged'
+
+  const reason =
+    marker === 'MaxAge' ? 'expired' : operation === 'DELETE' ? 'was deleted' : 'was purged'
   throw new NotFoundError(`${notFound} ${reason} at revision ${entry.revision}`)
 }
 

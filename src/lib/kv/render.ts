@@ -16,7 +16,16 @@ import {type Span, styled} from '../output/sanitize.ts'
 import {OutputStream} from '../output/stream.ts'
 import {type Cell, renderTable} from '../output/table.ts'
 import type {Receiver} from '../wire/receiver.ts'
-import {type Entry, entryLine, frameEntry, keyFilter, renderEntry, shownValue, toRecord, valueSize} from './entry.ts'
+import {
+  type Entry,
+  entryLine,
+  frameEntry,
+  keyFilter,
+  renderEntry,
+  shownValue,
+  toRecord,
+  valueSize,
+} from './entry.ts'
 import {decodeEntry, formatEntry} from './print.ts'
 import {ofReading, scanKeys} from './scan.ts'
 
@@ -37,7 +46,10 @@ function shorten(text: string): string {
 }
 
 /** @param decoded the entry with its decoded value, which is shown as far as it fits */
-export function historyRow({key, revision, operation, marker, created, value}: Entry, decoded?: Entry): HistoryRow {
+export function historyRow(
+  {key, revision, operation, marker, created, value}: Entry,
+  decoded?: Entry,
+): HistoryRow {
   return [
     key,
     String(revision),
@@ -68,31 +80,49 @@ export async function writeValues(bucket: Bucket, pattern: string, printing: Pri
     if (format) output.write(formatEntry(format, entry))
     else output.writeText(form === 'json' ? entryLine(entry) : `${renderEntry(entry)}\n`)
   }
+
   const options = {keys: [pattern], warn}
-  const count = await writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
+  const count = await writeMessages(output, message, (receiver) =>
+    scanKeys(bucket, receiver, options),
+  )
   if (count === 0) throw new NotFoundError(`no key of bucket ${bucket.name} matches ${pattern}`)
   decoder?.finish()
 }
 
 type ListOptions = {keys: string[]; values: boolean; warn: Warn}
 
-/** Writes the names of keys to stdout, or JSON lines, and returns their number. @throws as scanKeys */
-export function writeKeys(bucket: Bucket, {keys, json, values, warn}: ListOptions & {json: boolean}): Promise<number> {
+/**
+ * Writes the names of keys to stdout, or JSON lines, and returns their number.
+ *
+ * @throws as scanKeys
+ */
+export function writeKeys(
+  bucket: Bucket,
+  {keys, json, values, warn}: ListOptions & {json: boolean},
+): Promise<number> {
   const output = new OutputStream()
   const prefix = Buffer.byteLength(bucket.prefix)
   const message: Receiver['message'] = json
     ? (frame, delivered) => {
-        const {value, encoding, headers, hdrs, ...record} = toRecord(frameEntry(bucket, frame, delivered)!)
+        const {value, encoding, headers, hdrs, ...record} = toRecord(
+          frameEntry(bucket, frame, delivered)!,
+        )
         const body = values ? {value, encoding, headers, hdrs} : {}
         output.writeText(`${toJson({...record, size: valueSize(frame), ...body})}\n`)
       }
     : // The key is copied from the socket to the output without decoding.
-      ({chunk, subjectStart, subjectEnd}) => output.write(chunk, subjectStart + prefix, subjectEnd, true)
+      ({chunk, subjectStart, subjectEnd}) =>
+        output.write(chunk, subjectStart + prefix, subjectEnd, true)
+
   const options = {keys, headersOnly: !(json && values), warn}
   return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
 }
 
-/** Renders a table of keys in the order in which they were set. @throws as scanKeys */
+/**
+ * Renders a table of keys in the order in which they were set.
+ *
+ * @throws as scanKeys
+ */
 export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptions) {
   const rows: Cell[][] = []
   const message: Receiver['message'] = (frame, delivered) => {
@@ -101,9 +131,13 @@ export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptio
     const row = [key, localSecond(created), 0, String(revision)]
     rows.push(values ? [...row, shownValue(value)] : row)
   }
+
   const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, warn})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
-  const table = renderTable(`Contents for bucket '${bucket.name}'`, head, rows, {shorten: [4, 0], drop: [2]})
+  const table = renderTable(`Contents for bucket '${bucket.name}'`, head, rows, {
+    shorten: [4, 0],
+    drop: [2],
+  })
   return {table, count}
 }
 
@@ -114,8 +148,8 @@ type WatchOptions = ReadContext & {
 }
 
 /**
- * Writes existing values to `output` with `show`, and then every change until interrupted. Nothing is lost or repeated
- * if the connection is lost.
+ * Writes existing values to `output` with `show`, and then every change until interrupted. Nothing
+ * is lost or repeated if the connection is lost.
  *
  * @throws as readSlice; NotFoundError (3) if the bucket is deleted
  */
@@ -127,21 +161,35 @@ export async function watchKeys(
 ): Promise<void> {
   const {from, keys, warn} = options
   const {api, stream} = bucket
+
   const {subjects, wanted} = keyFilter(bucket, keys)
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (entry && wanted?.(entry.key) !== false) show(entry)
   }
+
   const watch = async (receiver: Receiver) => {
     const read = (start: Start) => readSlice(api, {stream, subjects, start}, receiver, options)
     if (from === 'updates') return read({new: true})
+
     const state = await ifPermitted(streamState(api, stream))
-    if (from === 'newest')
-      return followNewest(api, {stream, subjects}, state?.lastSequence ?? 'pending', receiver, options)
+    if (from === 'newest') {
+      return followNewest(
+        api,
+        {stream, subjects},
+        state?.lastSequence ?? 'pending',
+        receiver,
+        options,
+      )
+    }
     if (from === 'history') return read({sequence: 1})
-    if (state && from < state.firstSequence)
+
+    if (state && from < state.firstSequence) {
       warn(`Revision ${from} is not stored any more: the first one is ${state.firstSequence}`)
+    }
+
     return read({sequence: from})
   }
+
   await writeMessages(output, message, (receiver) => ofReading(bucket, watch(receiver)))
 }

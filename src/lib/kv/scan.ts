@@ -16,8 +16,9 @@ export type ScanOptions = ReadContext & {
 }
 
 /**
- * Reads one value of each key: the newest at some moment of the scan. Every key that had a value when the scan began is
- * read exactly once, even if the bucket changes meanwhile, unless the key is deleted first.
+ * Reads one value of each key: the newest at some moment of the scan. Every key that had a value
+ * when the scan began is read exactly once, even if the bucket changes meanwhile, unless the key is
+ * deleted first.
  *
  * @returns the number of keys
  * @throws as readSlice; NotFoundError (3) if the bucket is deleted during the scan
@@ -31,12 +32,14 @@ export async function scanKeys(
   const {subjects, wanted} = keyFilter(bucket, keys)
   const seen = new KeyIndex()
   let count = 0
+
   const inner = intercept(receiver, (frame, delivered) => {
     if (seen.add(frame.chunk, frame.subjectStart, frame.subjectEnd) < 0) return
     if (wanted?.(bucket.keyOf(frame.subject)!) === false || !isValue(frame)) return
     count++
     receiver.message(frame, delivered)
   })
+
   const isKnown = (subject: string) => seen.find(Buffer.from(subject)) >= 0
   const lastSequence = bucket.info?.state.last_seq
   const options = {...context, lastSequence}
@@ -50,23 +53,40 @@ export function ofReading<T>(bucket: Bucket, reading: Promise<T>): Promise<T> {
   return reading.catch((error) => {
     if (isNotFound(error)) throw noBucket(KV, bucket.name)
     if (!(error instanceof NotFoundError)) throw error
-    throw new NotFoundError(`the bucket ${bucket.name} is gone, it was deleted while it was read`, error.hint)
+    throw new NotFoundError(
+      `the bucket ${bucket.name} is gone, it was deleted while it was read`,
+      error.hint,
+    )
   })
 }
 
-/** The number of keys with a value; undefined without the permission to read them. @throws as scanKeys */
-export const countKeys = (bucket: Bucket, warn: (text: string) => void): Promise<number | undefined> =>
+/**
+ * The number of keys with a value; undefined without the permission to read them.
+ *
+ * @throws as scanKeys
+ */
+export const countKeys = (
+  bucket: Bucket,
+  warn: (text: string) => void,
+): Promise<number | undefined> =>
   ifPermitted(scanKeys(bucket, {message() {}}, {keys: [], headersOnly: true, warn}))
 
 /**
- * Reads all revisions of some keys (wildcards allowed; all if empty) in order, as they were when the bucket was opened.
+ * Reads all revisions of some keys (wildcards allowed; all if empty) in order, as they were when
+ * the bucket was opened.
  *
  * @throws as readSlice; NotFoundError (3) if the bucket is deleted meanwhile
  */
-export async function readRevisions(bucket: Bucket, keys: string[], receiver: Receiver, context: ReadContext) {
+export async function readRevisions(
+  bucket: Bucket,
+  keys: string[],
+  receiver: Receiver,
+  context: ReadContext,
+) {
   const {api, stream, info} = bucket
   const {subjects} = keyFilter(bucket, keys)
-  const end = info?.state.last_seq ?? (await ofReading(bucket, currentEnd(api, stream, context.warn))).end
+  const end =
+    info?.state.last_seq ?? (await ofReading(bucket, currentEnd(api, stream, context.warn))).end
   if (end === 0) return
   const slice = {stream, subjects, start: {sequence: 1}, end, retention: info?.config.retention}
   await ofReading(bucket, readSlice(api, slice, receiver, context))
@@ -89,18 +109,23 @@ export async function readHistory(
     isFound = true
     show(entry)
   }
+
   await readRevisions(bucket, [key], {message}, {warn})
   if (!isFound) throw new NotFoundError(`key not found: ${bucket.name} > ${key}`)
 }
 
-/** A large table costs little, because the operating system provides its memory only when it is used. */
+/**
+ * A large table costs little, because the operating system provides its memory only when it is
+ * used.
+ */
 const INITIAL_SLOTS = 1 << 18
 const MAX_LOAD = 0.6
 
 /**
- * A set of keys that numbers them from 0 in the order in which they are added. It stores only a fingerprint of 64 bits
- * per key, 16 to 20 bytes in all. The probability that two of n keys are confused is n²/2^65: 1 in 10^8 for 500,000
- * keys, 1 in 40,000 for 30 million. The seeds are random, so that nobody can choose colliding keys.
+ * A set of keys that numbers them from 0 in the order in which they are added. It stores only a
+ * fingerprint of 64 bits per key, 16 to 20 bytes in all. The probability that two of n keys are
+ * confused is n²/2^65: 1 in 10^8 for 500,000 keys, 1 in 40,000 for 30 million. The seeds are
+ * random, so that nobody can choose colliding keys.
  */
 export class KeyIndex {
   size = 0
@@ -123,6 +148,7 @@ export class KeyIndex {
   add(bytes: Uint8Array, start = 0, end = bytes.length): number {
     const slot = this.slotOf(bytes, start, end)
     if (this.slots[slot] !== 0) return -1
+
     const number = this.size++
     this.slots[slot] = number + 1
     this.first[number] = this.one
@@ -142,7 +168,9 @@ export class KeyIndex {
     }
   }
 
-  /** Computes two hashes of 32 bits, which are mixed with each other at the end (as in MurmurHash3). */
+  /**
+   * Computes two hashes of 32 bits, which are mixed with each other at the end (as in MurmurHash3).
+   */
   private hash(bytes: Uint8Array, start: number, end: number): void {
     let one = this.seeds[0]! ^ (end - start)
     let two = this.seeds[1]!
@@ -153,6 +181,7 @@ export class KeyIndex {
       two = Math.imul(two ^ byte, 0xc2b2ae35)
       two = (two << 15) | (two >>> 17)
     }
+
     one = Math.imul(one ^ (one >>> 16), 0x85ebca6b) ^ Math.imul(two ^ (two >>> 13), 0xc2b2ae35)
     two = Math.imul(two ^ (two >>> 16), 0x85ebca6b) ^ Math.imul(one ^ (one >>> 13), 0xc2b2ae35)
     this.one = one >>> 0
@@ -166,9 +195,11 @@ export class KeyIndex {
       larger.set(old)
       return larger
     }
+
     this.first = enlarge(this.first)
     this.second = enlarge(this.second)
     this.slots = new Int32Array(length)
+
     const mask = length - 1
     for (let number = 0; number < this.size; number++) {
       let slot = this.first[number]! & mask

@@ -24,7 +24,10 @@ type WriteOptions = {
   headers?: HeaderList
 }
 
-/** The header with which the server refuses a value unless the key is at this revision; 0 for a new key. */
+/**
+ * The header with which the server refuses a value unless the key is at this revision; 0 for a new
+ * key.
+ */
 export const revisionHeader = (expected: Integer): HeaderList[number] => [
   'Nats-Expected-Last-Subject-Sequence',
   String(expected),
@@ -47,11 +50,15 @@ class ConflictError extends CliError {
 /**
  * Sets a value and returns its revision.
  *
- * @throws ConflictError (8) for an unexpected revision; CliError if the bucket does not support TTLs or is full, or the
- *   value is too large; as publishOne
+ * @throws ConflictError (8) for an unexpected revision; CliError if the bucket does not support
+ *   TTLs or is full, or the value is too large; as publishOne
  */
-export const putValue = (bucket: Bucket, key: string, value: Uint8Array, options?: WriteOptions): Promise<Integer> =>
-  write(bucket, key, 'PUT', value, options)
+export const putValue = (
+  bucket: Bucket,
+  key: string,
+  value: Uint8Array,
+  options?: WriteOptions,
+): Promise<Integer> => write(bucket, key, 'PUT', value, options)
 
 /** Maximum number of attempts if the key is deleted again during each one. */
 const MAX_CREATE_RETRIES = 20
@@ -73,19 +80,31 @@ export async function createValue(
       return await putValue(bucket, key, value, {ttl, headers, expected})
     } catch (error) {
       if (!(error instanceof ConflictError)) throw error
+
       const {newest} = error
       const found = newest?.revision ?? 0
-      if (newest?.operation === 'PUT' || attempt === MAX_CREATE_RETRIES)
-        throw new ConflictError(bucket, key, newest, `key exists: ${bucket.name} > ${key} is at revision ${found}`)
+      if (newest?.operation === 'PUT' || attempt === MAX_CREATE_RETRIES) {
+        throw new ConflictError(
+          bucket,
+          key,
+          newest,
+          `key exists: ${bucket.name} > ${key} is at revision ${found}`,
+        )
+      }
+
       expected = found
     }
   }
 }
 
 /** Writes a delete marker, which keeps the history, and returns its revision. */
-export const deleteKey = (bucket: Bucket, key: string): Promise<Integer> => write(bucket, key, 'DELETE')
+export const deleteKey = (bucket: Bucket, key: string): Promise<Integer> =>
+  write(bucket, key, 'DELETE')
 
-/** Writes a purge marker, which replaces the history, and returns its revision. The marker can have a TTL. */
+/**
+ * Writes a purge marker, which replaces the history, and returns its revision. The marker can have
+ * a TTL.
+ */
 export function purgeKey(
   bucket: Bucket,
   key: string,
@@ -109,34 +128,48 @@ async function write(
       hint: `allow it: nats kv edit ${name} --marker-ttl 1h`,
     })
   if (ttl && info && !info.config.allow_msg_ttl) throw noTtl()
+
   const headers = [...operationHeaders(operation), ...given]
   if (expected !== undefined) headers.push(revisionHeader(expected))
   if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
   const message = {subject: bucket.targetSubject(key), headers, data}
   const publish = () => publishOne(api, message, `nats kv history ${name} ${key}`)
+
   let newest: Entry | undefined
   const revision = async () => {
     newest = await newestEntry(bucket, key)
     return newest?.revision ?? 0
   }
+
   try {
     return (await compareAndSet(expected, publish, revision)).seq
   } catch (error) {
     if (error instanceof ApiError && error.errCode === TTL_DISABLED) throw noTtl()
     if (!isWrongSequence(error)) throw error
+
     // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.
     const found = newest && newest.revision !== expected ? newest.revision : await revision()
     const state = found === 0 ? 'does not exist' : `is at revision ${found}`
-    throw new ConflictError(bucket, key, newest, `wrong revision: ${name} > ${key} ${state}, not at ${expected}`)
+    throw new ConflictError(
+      bucket,
+      key,
+      newest,
+      `wrong revision: ${name} > ${key} ${state}, not at ${expected}`,
+    )
   }
 }
 
 /**
- * Returns the value from the command line, or reads stdin if it is missing or empty, as the Go client does.
+ * Returns the value from the command line, or reads stdin if it is missing or empty, as the Go
+ * client does.
  *
  * @throws CliError if the input is larger than the server accepts
  */
-export async function readValue(bucket: Bucket, given: string | undefined, notice: (text: string) => void) {
+export async function readValue(
+  bucket: Bucket,
+  given: string | undefined,
+  notice: (text: string) => void,
+) {
   if (given) return Buffer.from(given)
   if (isInputTerminal()) notice('Reading the value from stdin: Ctrl-D ends it')
   return readBody(openStdin(), bucket.api.connection.info!.max_payload)
@@ -148,10 +181,24 @@ export async function countMatching(bucket: Bucket, pattern: string): Promise<In
   return subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
 }
 
-/** Removes all revisions of the matching keys and returns their number. @throws CliError for a mirror */
-export async function purgeMatching(bucket: Bucket, pattern: string, announcement: Announcement): Promise<Integer> {
+/**
+ * Removes all revisions of the matching keys and returns their number.
+ *
+ * @throws CliError for a mirror
+ */
+export async function purgeMatching(
+  bucket: Bucket,
+  pattern: string,
+  announcement: Announcement,
+): Promise<Integer> {
   refuseMirror(bucket)
-  const [purged] = await purgeSubjects(bucket.api, KV, bucket.name, [{filter: bucket.subject(pattern)}], announcement)
+  const [purged] = await purgeSubjects(
+    bucket.api,
+    KV,
+    bucket.name,
+    [{filter: bucket.subject(pattern)}],
+    announcement,
+  )
   return purged!
 }
 
@@ -161,10 +208,16 @@ export function refuseMirror({info, name}: Bucket): void {
   if (!mirror) return
   const origin = toBucketName(KV, mirror.name) ?? mirror.name
   const where = mirror.external?.api ? ` (API ${mirror.external.api})` : ''
-  throw new CliError(`bucket ${name} is a mirror: what it copies is removed at its origin, bucket ${origin}${where}`)
+  throw new CliError(
+    `bucket ${name} is a mirror: what it copies is removed at its origin, bucket ${origin}${where}`,
+  )
 }
 
-/** Converts a value for `--encode`. @throws UsageError if it does not fit the format */
+/**
+ * Converts a value for `--encode`.
+ *
+ * @throws UsageError if it does not fit the format
+ */
 export function encodeValue({name}: Bucket, key: string, value: Uint8Array, encoder?: BodyEncoder) {
   return {value: encoder?.encode(value, `$KV.${name}.${key}`) ?? value, headers: encoder?.headers}
 }

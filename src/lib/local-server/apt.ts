@@ -9,8 +9,8 @@ export const SUITES = ['bookworm', 'trixie', 'sid'] as const
 export type Suite = (typeof SUITES)[number]
 
 /**
- * Downloads Debian's nats-server package from the machine's mirror with apt, which verifies its signature. Apt uses its
- * own folder, so it does not need root or change the machine's state.
+ * Downloads Debian's nats-server package from the machine's mirror with apt, which verifies its
+ * signature. Apt uses its own folder, so it does not need root or change the machine's state.
  *
  * @param suite the only suite to search (default: all for a version, else the newest)
  * @returns the path of the server
@@ -20,20 +20,30 @@ export async function fetchPackage(
   {version, suite, timeout}: {version?: string; suite?: Suite; timeout: number},
 ): Promise<string> {
   const source = await debianSource()
-  if (!source) throw new CliError("apt has no source of Debian's packages here", {exitCode: ExitCode.Unreachable})
+  if (!source) {
+    throw new CliError("apt has no source of Debian's packages here", {
+      exitCode: ExitCode.Unreachable,
+    })
+  }
 
   const suites = suite ? [suite] : version ? [...SUITES] : [SUITES.at(-1)!]
-  const config = await configure(folder, formatStanza({...source, suites, components: ['main']}), timeout)
-  const apt = (command: string, ...args: string[]) => runTool(command, [`--config-file=${config}`, ...args], folder)
+  const config = await configure(
+    folder,
+    formatStanza({...source, suites, components: ['main']}),
+    timeout,
+  )
+  const apt = (command: string, ...args: string[]) =>
+    runTool(command, [`--config-file=${config}`, ...args], folder)
   await apt('apt-get', 'update', '--error-on=any').catch(unreachable)
 
   const listed = await apt('apt-cache', 'madison', 'nats-server')
   const versions = listed.split('\n').flatMap((line) => line.split('|')[1]?.trim() || [])
   const wanted = newestVersion(versions, version)
-  if (!wanted)
+  if (!wanted) {
     throw new NotFoundError(
       `Debian's ${suites.join(', ')} have no nats-server ${version ?? ''}; they have ${versions.join(', ') || 'none'}`,
     )
+  }
 
   await apt('apt-get', 'download', `nats-server=${wanted}`).catch(unreachable)
   const archive = (await readdir(folder)).find((name) => name.endsWith('.deb'))!
@@ -42,13 +52,22 @@ export async function fetchPackage(
 }
 
 /**
- * Writes a configuration for apt with this source and its own folders, and returns its path. The machine's proxies
- * still apply.
+ * Writes a configuration for apt with this source and its own folders, and returns its path. The
+ * machine's proxies still apply.
  */
 async function configure(folder: string, stanza: string, timeout: number): Promise<string> {
-  const [sources, state, cache] = [join(folder, 'sources'), join(folder, 'state'), join(folder, 'cache')]
-  for (const path of [sources, join(state, 'lists', 'partial'), join(cache, 'archives', 'partial')])
+  const sources = join(folder, 'sources')
+  const state = join(folder, 'state')
+  const cache = join(folder, 'cache')
+
+  for (const path of [
+    sources,
+    join(state, 'lists', 'partial'),
+    join(cache, 'archives', 'partial'),
+  ]) {
     await mkdir(path, {recursive: true})
+  }
+
   await writeFile(join(state, 'status'), '')
   await writeFile(join(sources, 'debian.sources'), stanza)
 
@@ -67,8 +86,11 @@ async function configure(folder: string, stanza: string, timeout: number): Promi
     // Apt's own user could not write to this folder.
     'APT::Sandbox::User': 'root',
   }
+
   // Disable the machine's hooks, which clean its caches and notify its desktop.
-  const hooks = ['Pre-Invoke', 'Post-Invoke', 'Post-Invoke-Success'].map((name) => `#clear APT::Update::${name};`)
+  const hooks = ['Pre-Invoke', 'Post-Invoke', 'Post-Invoke-Success'].map(
+    (name) => `#clear APT::Update::${name};`,
+  )
   const lines = Object.entries(settings).map(([name, value]) => `${name} "${value}";`)
   const file = join(folder, 'apt.conf')
   await writeFile(file, `${[...hooks, ...lines].join('\n')}\n`)
@@ -89,15 +111,17 @@ type AptSource = {
 }
 
 /** Debian's suites by release and role, without updates, backports and security. */
-const DEBIAN_SUITE = /^(bullseye|bookworm|trixie|forky|sid|oldoldstable|oldstable|stable|testing|unstable)$/
+const DEBIAN_SUITE =
+  /^(bullseye|bookworm|trixie|forky|sid|oldoldstable|oldstable|stable|testing|unstable)$/
 
 /**
- * Finds the machine's source of Debian packages. Other projects use the same names of suites, so a source with Debian's
- * keys or the path `debian` takes precedence.
+ * Finds the machine's source of Debian packages. Other projects use the same names of suites, so a
+ * source with Debian's keys or the path `debian` takes precedence.
  */
 export async function debianSource(folder = '/etc/apt'): Promise<AptSource | undefined> {
   const candidates = (await readSources(folder)).filter(
-    ({suites, components}) => components.includes('main') && suites.some((suite) => DEBIAN_SUITE.test(suite)),
+    ({suites, components}) =>
+      components.includes('main') && suites.some((suite) => DEBIAN_SUITE.test(suite)),
   )
   const own = ({uris, signedBy}: AptSource) =>
     /debian-archive/.test(signedBy ?? '') || uris.some((uri) => /\/debian\/?$/.test(uri))
@@ -107,12 +131,17 @@ export async function debianSource(folder = '/etc/apt'): Promise<AptSource | und
 async function readSources(folder: string): Promise<AptSource[]> {
   const parts = join(folder, 'sources.list.d')
   const names = (await readdir(parts).catch(() => [])).sort().map((name) => join(parts, name))
+
   // Apt ignores files with other extensions.
-  const files = [join(folder, 'sources.list'), ...names].filter((name) => /\.(list|sources)$/.test(name))
+  const files = [join(folder, 'sources.list'), ...names].filter((name) =>
+    /\.(list|sources)$/.test(name),
+  )
+
   const read = async (file: string) => {
     const text = await readFile(file, 'utf8').catch(() => '')
     return file.endsWith('.list') ? parseLines(text) : parseStanzas(text)
   }
+
   return (await Promise.all(files.map(read))).flat()
 }
 
@@ -137,15 +166,23 @@ export function parseStanzas(text: string): AptSource[] {
     const fields = new Map<string, string>()
     for (const field of stanza.split(/\n(?![ \t])/)) {
       const colon = field.indexOf(':')
-      if (colon > 0)
-        fields.set(field.slice(0, colon).trim().toLowerCase(), field.slice(colon + 1).replace(/^[ \t]+|\s+$/g, ''))
+      if (colon > 0) {
+        fields.set(
+          field.slice(0, colon).trim().toLowerCase(),
+          field.slice(colon + 1).replace(/^[ \t]+|\s+$/g, ''),
+        )
+      }
     }
+
     const list = (name: string) => words(fields.get(name) ?? '')
     const disabled = /^(no|false|without|off|disable|0)$/i.test(fields.get('enabled') ?? '')
-    const [uris, suites, components] = [list('uris'), list('suites'), list('components')]
+    const uris = list('uris')
+    const suites = list('suites')
+    const components = list('components')
     if (disabled || !list('types').includes('deb') || !uris.length || !suites.length) continue
     sources.push({uris, suites, components, signedBy: fields.get('signed-by')})
   }
+
   return sources
 }
 
@@ -159,7 +196,11 @@ export function formatStanza({uris, suites, components, signedBy}: AptSource): s
     // Skip the lists of other programs, such as apt-file.
     'Targets: Packages',
   ]
-  if (signedBy !== undefined) fields.push(`Signed-By:${signedBy.startsWith('\n') ? '' : ' '}${signedBy}`)
+
+  if (signedBy !== undefined) {
+    fields.push(`Signed-By:${signedBy.startsWith('\n') ? '' : ' '}${signedBy}`)
+  }
+
   return `${fields.join('\n')}\n`
 }
 

@@ -6,14 +6,17 @@ import {CliError} from '../base/errors.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 /**
- * A leader of version 2.10 may never discover the last member until all restart, so each attempt gets this much more
- * time.
+ * A leader of version 2.10 may never discover the last member until all restart, so each attempt
+ * gets this much more time.
  */
 const FORMING_MS = 5000
 const MAX_ATTEMPTS = 5
 
 export type ClusterOptions = ServerOptions & {
-  /** Finds free ports. By default the system chooses them, and may give them away while a server is stopped. */
+  /**
+   * Finds free ports. By default the system chooses them, and may give them away while a server is
+   * stopped.
+   */
   findPorts?: (count: number) => Promise<number[]>
 }
 
@@ -21,10 +24,14 @@ export type ClusterOptions = ServerOptions & {
 export type ClusterServer = LocalServer & {name: string; options: ServerOptions}
 
 /**
- * Starts a cluster with JetStream and waits until streams with replicas can be created. The ports in the options are
- * for the first server; the others use free ones. If it fails, all servers are stopped.
+ * Starts a cluster with JetStream and waits until streams with replicas can be created. The ports
+ * in the options are for the first server; the others use free ones. If it fails, all servers are
+ * stopped.
  */
-export async function startCluster(size: number, options: ClusterOptions): Promise<ClusterServer[]> {
+export async function startCluster(
+  size: number,
+  options: ClusterOptions,
+): Promise<ClusterServer[]> {
   for (let attempt = 1; ; attempt++) {
     const failure = new AbortController()
     const signal = AbortSignal.any([failure.signal, ...(options.signal ? [options.signal] : [])])
@@ -35,8 +42,12 @@ export async function startCluster(size: number, options: ClusterOptions): Promi
         throw error
       }),
     )
+
     const outcomes = await Promise.allSettled(starts)
-    const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
+    const started = outcomes.flatMap((outcome) =>
+      outcome.status === 'fulfilled' ? [outcome.value] : [],
+    )
+
     try {
       if (started.length < size) throw failure.signal.reason
       await clusterFormed(started, attempt * FORMING_MS, options.signal)
@@ -44,7 +55,8 @@ export async function startCluster(size: number, options: ClusterOptions): Promi
     } catch (error) {
       await Promise.all(started.map((server) => server.stop('SIGKILL')))
       // Another program may use one of the route ports now.
-      const canRetry = error instanceof CliError && /route.*already in use|formed no/.test(error.message)
+      const canRetry =
+        error instanceof CliError && /route.*already in use|formed no/.test(error.message)
       if (!canRetry || attempt === MAX_ATTEMPTS) throw error
     }
   }
@@ -68,7 +80,15 @@ async function memberOptions(size: number, {findPorts, ...options}: ClusterOptio
       port: index === 0 ? options.port : (others.pop() ?? 0),
       httpPort: (index === 0 ? options.httpPort : undefined) ?? others.pop() ?? 0,
       storeDir: options.storeDir && join(options.storeDir, name),
-      args: ['--cluster_name', base, '--cluster', route, '--routes', routes.join(','), ...(options.args ?? [])],
+      args: [
+        '--cluster_name',
+        base,
+        '--cluster',
+        route,
+        '--routes',
+        routes.join(','),
+        ...(options.args ?? []),
+      ],
     }
   })
 }
@@ -81,17 +101,26 @@ async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-type JetStreamState = {meta_cluster?: {leader?: string; replicas?: {current?: boolean; offline?: boolean}[]}}
+type JetStreamState = {
+  meta_cluster?: {leader?: string; replicas?: {current?: boolean; offline?: boolean}[]}
+}
 type Routing = {routes?: number; cluster?: {pool_size?: number}}
 
-async function clusterFormed(servers: ClusterServer[], within: number, signal?: AbortSignal): Promise<void> {
+async function clusterFormed(
+  servers: ClusterServer[],
+  within: number,
+  signal?: AbortSignal,
+): Promise<void> {
   const deadline = Date.now() + within
   while (Date.now() < deadline) {
     signal?.throwIfAborted()
     if ((await hasLeader(servers)) && (await isRouted(servers))) return
     await sleep(50)
   }
-  throw new CliError(`the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`)
+
+  throw new CliError(
+    `the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`,
+  )
 }
 
 async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
@@ -103,18 +132,22 @@ async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
 }
 
 /**
- * Whether all servers are connected. Servers that connect to each other at the same time may close both connections.
+ * Whether all servers are connected. Servers that connect to each other at the same time may close
+ * both connections.
  */
 async function isRouted(servers: ClusterServer[]): Promise<boolean> {
   const states = await ask<Routing>(servers, 'varz')
   return states.every(({routes = 0, cluster}) => {
-    // Since 2.10, servers have a pool of connections to each other, and another for the system account.
+    // Since 2.10, servers have a pool of connections to each other, and another for the system
+    // account.
     const pool = cluster?.pool_size ?? 0
     return routes >= (servers.length - 1) * (pool > 0 ? pool + 1 : 1)
   })
 }
 
-/** Requests a page for monitoring from all servers. That of a server that does not respond is empty. */
+/**
+ * Requests a page for monitoring from all servers. That of a server that does not respond is empty.
+ */
 const ask = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
   Promise.all(
     servers.map(async ({httpUrl}) => {

@@ -17,10 +17,22 @@ type Started = {
   isConfigured: boolean
 }
 
-/** The environment of this process without the connection settings that are meant for other servers than these. */
+/**
+ * The environment of this process without the connection settings that are meant for other servers
+ * than these.
+ */
 export function isolateEnvironment({url, isConfigured}: Started): NodeJS.ProcessEnv {
-  const unused = [...(isConfigured ? [] : LOGIN), ...(url.startsWith('tls:') ? [] : TLS), 'socks-proxy' as const]
-  const variables = [...unused.map((name) => textSettings[name].env), 'NATS_CONTEXT', KEPT, 'NATS_SYSTEM_URL']
+  const unused = [
+    ...(isConfigured ? [] : LOGIN),
+    ...(url.startsWith('tls:') ? [] : TLS),
+    'socks-proxy' as const,
+  ]
+  const variables = [
+    ...unused.map((name) => textSettings[name].env),
+    'NATS_CONTEXT',
+    KEPT,
+    'NATS_SYSTEM_URL',
+  ]
 
   const env: NodeJS.ProcessEnv = {...process.env, NATS_URL: url}
   for (const name of variables) delete env[name]
@@ -40,12 +52,18 @@ export async function withExecEnvironment<T>(
   const folder = await mkdtemp(join(tmpdir(), 'nats-exec-'))
   const watch = guard({folder})
   try {
-    const session: ExecSession = {configFolder: configFolder(), selectionFile: join(folder, 'context.txt')}
+    const session: ExecSession = {
+      configFolder: configFolder(),
+      selectionFile: join(folder, 'context.txt'),
+    }
     await writeFile(session.selectionFile, '')
 
     const env = isolateEnvironment(started)
     if (password !== undefined) {
-      session.system = {ports: started.url.split(',').map((url) => Number(new URL(url).port)), password}
+      session.system = {
+        ports: started.url.split(',').map((url) => Number(new URL(url).port)),
+        password,
+      }
       env.NATS_SYSTEM_URL = started.url.replaceAll('://', `://sys:${password}@`)
     }
     return await run({...env, [EXEC_VARIABLE]: JSON.stringify(session)})

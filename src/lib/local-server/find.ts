@@ -10,25 +10,41 @@ type Environment = Record<string, string | undefined>
 export const BINARY = programFile('nats-server')
 
 /**
- * The folder of installed servers (`<version>/nats-server`): NATS_SERVER_CACHE, or a folder in the cache of this
- * program.
+ * The folder of installed servers (`<version>/nats-server`): NATS_SERVER_CACHE, or a folder in the
+ * cache of this program.
  */
-export const cacheFolder = (env: Environment = process.env): string => env.NATS_SERVER_CACHE || ownCache('server', env)
+export const cacheFolder = (env: Environment = process.env): string =>
+  env.NATS_SERVER_CACHE || ownCache('server', env)
 
-/** Finds a server: the given file, NATS_SERVER_BIN, in PATH and the usual folders, or the newest in the cache. */
-export async function findServer(binary?: string, env: Environment = process.env): Promise<string | undefined> {
+/**
+ * Finds a server: the given file, NATS_SERVER_BIN, in PATH and the usual folders, or the newest in
+ * the cache.
+ */
+export async function findServer(
+  binary?: string,
+  env: Environment = process.env,
+): Promise<string | undefined> {
   if (binary !== undefined) return named(binary, '--binary')
   if (env.NATS_SERVER_BIN) return named(env.NATS_SERVER_BIN, 'NATS_SERVER_BIN')
 
-  const folders = [...(env.PATH ?? '').split(delimiter).filter(Boolean), '/usr/sbin', '/usr/local/sbin']
+  const folders = [
+    ...(env.PATH ?? '').split(delimiter).filter(Boolean),
+    '/usr/sbin',
+    '/usr/local/sbin',
+  ]
   return folders.map((folder) => join(folder, BINARY)).find(isProgram) ?? findCached(undefined, env)
 }
 
 /** The newest server in the cache, optionally of a version or series (`2.10`). */
-export async function findCached(wanted?: string, env: Environment = process.env): Promise<string | undefined> {
+export async function findCached(
+  wanted?: string,
+  env: Environment = process.env,
+): Promise<string | undefined> {
   const folder = cacheFolder(env)
   const entries = await readdir(folder).catch(() => [])
-  const installed = entries.filter((version) => /^\d/.test(version) && isProgram(join(folder, version, BINARY)))
+  const installed = entries.filter(
+    (version) => /^\d/.test(version) && isProgram(join(folder, version, BINARY)),
+  )
   const version = newestVersion(installed, wanted)
   return version && join(folder, version, BINARY)
 }
@@ -43,7 +59,10 @@ export const serverVersion = async (path: string): Promise<string | undefined> =
 
 function named(path: string, source: string): string {
   if (isProgram(path)) return path
-  throw new UsageError(`${source}: ${path} is not an executable program`, 'give the path of a nats-server')
+  throw new UsageError(
+    `${source}: ${path} is not an executable program`,
+    'give the path of a nats-server',
+  )
 }
 
 function isProgram(path: string): boolean {
@@ -56,11 +75,13 @@ function isProgram(path: string): boolean {
 }
 
 /** The numbers of `2.10.27`, `v2.10.27` or a Debian version such as `2.10.27-1+b2`. */
-const numbers = (version: string): number[] => (/^v?(\d+(?:\.\d+)*)/.exec(version)?.[1] ?? '').split('.').map(Number)
+const numbers = (version: string): number[] =>
+  (/^v?(\d+(?:\.\d+)*)/.exec(version)?.[1] ?? '').split('.').map(Number)
 
 /** Orders versions for Array.sort: 2.9.10 comes before 2.10.1. */
 export function compareVersions(a: string, b: string): number {
-  const [left, right] = [numbers(a), numbers(b)]
+  const left = numbers(a)
+  const right = numbers(b)
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
     const difference = (left[i] ?? 0) - (right[i] ?? 0)
     if (difference) return difference
@@ -68,9 +89,12 @@ export function compareVersions(a: string, b: string): number {
   return 0
 }
 
-/** Whether a version matches a version or series: 2.10.27 matches `2.10`, 2.1.0 and 2.100.0 do not. */
+/**
+ * Whether a version matches a version or series: 2.10.27 matches `2.10`, 2.1.0 and 2.100.0 do not.
+ */
 export function matchesVersion(wanted: string, version: string): boolean {
-  const [series, given] = [numbers(wanted), numbers(version)]
+  const series = numbers(wanted)
+  const given = numbers(version)
   return series.every((number, i) => number === given[i])
 }
 

@@ -20,26 +20,33 @@ export async function launch(
   const {config, cluster, apply, 'store-dir': storeDir} = flags
   // A configuration file has its own folder for the data.
   const jetstream = flags.jetstream || (apply !== undefined && config === undefined)
+
   // A configuration may contain a name.
   const name = flags.name ?? (config === undefined ? 'local' : undefined)
   if (storeDir !== undefined) await checkAccess('--store-dir', async () => makeFolder(storeDir))
 
   const {port, 'http-port': httpPort} = flags
   const options = {binary, port, httpPort, name, config, jetstream, storeDir, ...more}
-  const servers = cluster ? await startCluster(cluster, options) : [{...(await startServer(options)), name}]
+  const servers = cluster
+    ? await startCluster(cluster, options)
+    : [{...(await startServer(options)), name}]
+
   return {
     /** Separated by commas. */
     url: servers.map(({url}) => url).join(','),
     isConfigured: config !== undefined,
     servers,
     /** Resolves when a server ends, to its name and the reason. */
-    ended: Promise.race(servers.map(async (server) => `${server.name ?? 'nats-server'} ${await server.ended}`)),
+    ended: Promise.race(
+      servers.map(async (server) => `${server.name ?? 'nats-server'} ${await server.ended}`),
+    ),
     stop: async () => void (await Promise.all(servers.map((server) => server.stop()))),
   }
 }
 
 /**
- * Creates a receiver for the log that shows the wanted lines with the name of the server, without process id and time.
+ * Creates a receiver for the log that shows the wanted lines with the name of the server, without
+ * process id and time.
  */
 export const showLog =
   (show: (text: string) => void, isWanted: (line: string) => boolean): ServerOptions['onLog'] =>
@@ -73,14 +80,16 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     if (found) return found
 
     if (!flags.install && process.env.NATS_SERVER_INSTALL !== '1') {
-      if (!isInputTerminal())
+      if (!isInputTerminal()) {
         throw new UsageError(
           `no nats-server found in PATH or ${cacheFolder()}`,
           'install it with --install, NATS_SERVER_INSTALL=1 or `nats server install`, ' +
             'or give the path of a server with --binary or NATS_SERVER_BIN',
         )
+      }
       await this.confirm(`nats-server is not installed. Install it in ${cacheFolder()}?`, {})
     }
+
     const {installServer} = await import('./install.ts')
     const timeout = resolveTimeout(flags, process.env).value
     const {path, version} = await installServer({timeout, onStep: this.notice})
@@ -88,8 +97,17 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     return path
   }
 
-  /** Reads the files of --apply. @throws as FollowedFiles.read */
-  protected async readFiles(flags: {apply?: string[]; cluster?: number; config?: string; context?: string}) {
+  /**
+   * Reads the files of --apply.
+   *
+   * @throws as FollowedFiles.read
+   */
+  protected async readFiles(flags: {
+    apply?: string[]
+    cluster?: number
+    config?: string
+    context?: string
+  }) {
     const {apply, cluster = 1, config, context} = flags
     if (!apply) return undefined
     const {FollowedFiles} = await import('../apply/follow.ts')
@@ -100,8 +118,8 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   }
 
   /**
-   * How to connect to a server that this command started: with the flags and the variables that it may need, but not
-   * with a context.
+   * How to connect to a server that this command started: with the flags and the variables that it
+   * may need, but not with a context.
    */
   protected targetOf(started: {url: string; isConfigured: boolean}, interrupt?: AbortSignal) {
     const {url} = started
@@ -117,15 +135,25 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
 
 /** Larger clusters could use up the memory of the machine. */
 const MAX_SERVERS = 16
-const clusterSize = valueFlag('N', `the size of a cluster; give a number from 2 to ${MAX_SERVERS}`, (text) =>
-  /^\d+$/.test(text) && Number(text) >= 2 && Number(text) <= MAX_SERVERS ? Number(text) : undefined,
+const clusterSize = valueFlag(
+  'N',
+  `the size of a cluster; give a number from 2 to ${MAX_SERVERS}`,
+  (text) =>
+    /^\d+$/.test(text) && Number(text) >= 2 && Number(text) <= MAX_SERVERS
+      ? Number(text)
+      : undefined,
 )
 
 export const serverFlags = {
   jetstream: Flags.boolean({summary: 'Enable JetStream'}),
-  'store-dir': text('FOLDER', 'Folder for JetStream data (default: a temporary one, removed at the end)'),
+  'store-dir': text(
+    'FOLDER',
+    'Folder for JetStream data (default: a temporary one, removed at the end)',
+  ),
   config: text('FILE', 'Configuration file of nats-server'),
-  cluster: clusterSize({summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`}),
+  cluster: clusterSize({
+    summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`,
+  }),
   apply: repeatable(
     'PATH',
     'Enable JetStream and apply this file or folder as `nats apply` does, again whenever it changes',
@@ -133,5 +161,7 @@ export const serverFlags = {
   'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
   name: text('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),
   binary: text('FILE', 'Path of nats-server [env: NATS_SERVER_BIN]'),
-  install: Flags.boolean({summary: 'Install nats-server without asking if it is missing [env: NATS_SERVER_INSTALL=1]'}),
+  install: Flags.boolean({
+    summary: 'Install nats-server without asking if it is missing [env: NATS_SERVER_INSTALL=1]',
+  }),
 }

@@ -17,7 +17,10 @@ export type ServerOptions = {
   name?: string
   /** Path of a configuration file, which the other options override. */
   config?: string
-  /** Password for a user `sys` of the system account, without a configuration file. Other clients need no login. */
+  /**
+   * Password for a user `sys` of the system account, without a configuration file. Other clients
+   * need no login.
+   */
   systemPassword?: string
   jetstream?: boolean
   /** Folder for JetStream data (default: a temporary folder, removed with the server). */
@@ -51,8 +54,8 @@ export const MAX_STOP_MS = 10_000
 const MAX_LOG = 4 << 20
 
 /**
- * Starts nats-server and waits until clients can connect. Without a configuration it listens on the loopback address
- * only. It ends with this program, even if that is killed.
+ * Starts nats-server and waits until clients can connect. Without a configuration it listens on the
+ * loopback address only. It ends with this program, even if that is killed.
  *
  * @throws CliError with the errors in the log when it does not start
  */
@@ -61,8 +64,13 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
   const folder = await mkdtemp(join(tmpdir(), 'nats-server-'))
   if (options.systemPassword !== undefined) {
     const users = [{user: 'sys', password: options.systemPassword}]
-    await writeFile(systemConfig(folder), `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`, {mode: 0o600})
+    await writeFile(
+      systemConfig(folder),
+      `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`,
+      {mode: 0o600},
+    )
   }
+
   const child = spawn(options.binary, serverArguments(options, folder), {
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl+C must not reach the server, which stops after its clients.
@@ -70,22 +78,30 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     // The default folder for JetStream data is in TMPDIR, where servers would share it.
     env: {...process.env, TMPDIR: folder, TMP: folder},
   })
+
   if (child.pid === undefined) {
-    const [error] = (await once(child, 'error').catch((thrown) => [thrown])) as [NodeJS.ErrnoException]
+    const [error] = (await once(child, 'error').catch((thrown) => [thrown])) as [
+      NodeJS.ErrnoException,
+    ]
     await rm(folder, {recursive: true, force: true})
     throw isOutOfFiles(error) ? error : failure(options, `could not be run: ${error.message}`, '')
   }
+
   const watch = guard({child, folder})
   const log = collectLog(child, (line) => options.onLog?.(line, options.name))
   const ended = new Promise<string>((resolve) => {
     child.on('error', () => {})
-    child.once('close', (code, signal) => resolve(signal ? `was killed by ${signal}` : `ended with exit code ${code}`))
+    child.once('close', (code, signal) =>
+      resolve(signal ? `was killed by ${signal}` : `ended with exit code ${code}`),
+    )
   })
+
   let gone = false
   ended.then(() => {
     gone = true
     watch.release()
   })
+
   const stop = async (signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM') => {
     if (!gone) {
       child.kill(signal)
@@ -102,8 +118,19 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
       ended.then((how) => Promise.reject(failure(options, how, log()))),
     ])
     const url = ports.nats![0]!
-    const [httpUrl, websocketUrl] = [ports.monitoring?.[0], ports.websocket?.[0]]
-    return {url, port: Number(new URL(url).port), httpUrl, websocketUrl, pid: child.pid!, log, ended, stop}
+    const httpUrl = ports.monitoring?.[0]
+    const websocketUrl = ports.websocket?.[0]
+
+    return {
+      url,
+      port: Number(new URL(url).port),
+      httpUrl,
+      websocketUrl,
+      pid: child.pid!,
+      log,
+      ended,
+      stop,
+    }
   } catch (error) {
     await stop('SIGKILL')
     throw error
@@ -117,16 +144,24 @@ function serverArguments(options: ServerOptions, folder: string): string[] {
   const port = (number: number) => String(number === 0 ? -1 : number)
   if (options.config === undefined) args.push('--addr', '127.0.0.1')
   else args.push('--config', options.config)
+
   if (options.systemPassword !== undefined) args.push('--config', systemConfig(folder))
   if (options.port !== undefined) args.push('--port', port(options.port))
   if (options.httpPort !== undefined) args.push('--http_port', port(options.httpPort))
   if (options.name !== undefined) args.push('--server_name', options.name)
-  if (options.jetstream || options.storeDir !== undefined)
+
+  if (options.jetstream || options.storeDir !== undefined) {
     args.push('--jetstream', '--store_dir', options.storeDir ?? join(folder, 'store'))
+  }
+
   return [...args, ...(options.args ?? [])]
 }
 
-async function readPorts(folder: string, gone: () => boolean, signal?: AbortSignal): Promise<Ports> {
+async function readPorts(
+  folder: string,
+  gone: () => boolean,
+  signal?: AbortSignal,
+): Promise<Ports> {
   const deadline = Date.now() + MAX_START_MS
   while (Date.now() < deadline && !gone()) {
     signal?.throwIfAborted()
@@ -153,17 +188,25 @@ function collectLog(child: ChildProcess, onLog: (line: string) => void): () => s
   return () => kept
 }
 
-function failure({binary, config, port, httpPort}: ServerOptions, how: string, log: string): CliError {
+function failure(
+  {binary, config, port, httpPort}: ServerOptions,
+  how: string,
+  log: string,
+): CliError {
   const lines = log.trim().split('\n')
   const reasons = lines.filter((line) => /\[(FTL|ERR)\]|^nats-server: /.test(line))
   const said = reasons.length ? reasons : lines.slice(-3)
   const why = said.map((line) => line.replace(/^.*?\[(FTL|ERR)\] |^nats-server: /, '')).join('; ')
   const what = config === undefined ? binary : `${binary} with ${config}`
   const taken = /address already in use/.test(log)
-  return new CliError(`${what} ${how}${why && `: ${why}`}`, {hint: taken ? takenHint(port, httpPort) : undefined})
+  return new CliError(`${what} ${how}${why && `: ${why}`}`, {
+    hint: taken ? takenHint(port, httpPort) : undefined,
+  })
 }
 
 function takenHint(port?: number, httpPort?: number): string {
-  const named = [port !== undefined && '--port', httpPort !== undefined && '--http-port'].filter(Boolean).join(' or ')
+  const named = [port !== undefined && '--port', httpPort !== undefined && '--http-port']
+    .filter(Boolean)
+    .join(' or ')
   return `another program listens there; choose another port${named && ` with ${named}`}, 0 for a free one`
 }

@@ -7,7 +7,13 @@ import {type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
 import {readBody, readLines, readObjects, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
-import {compileHeaders, compileTemplate, type HeaderTemplates, literal, type Template} from './templates.ts'
+import {
+  compileHeaders,
+  compileTemplate,
+  type HeaderTemplates,
+  literal,
+  type Template,
+} from './templates.ts'
 
 export type NumberedOutgoing = Outgoing & {
   /** The number of its line or record, or of the copy, from 1. */
@@ -54,31 +60,54 @@ export class Composer {
 
   constructor(options: OutgoingOptions) {
     const {subject, body, header, forceStdin, templates = true, framing, encoder} = options
-    const compile = (text: string, what: string) => (templates ? compileTemplate(text, what) : literal(text))
+    const compile = (text: string, what: string) =>
+      templates ? compileTemplate(text, what) : literal(text)
     this.options = options
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
     this.single = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compile(subject, 'subject')
     this.body = this.fromStdin ? literal('') : compile(body ?? '', 'body')
-    this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {templates})
-    this.fixed = !this.fromStdin && ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
-    if (this.subject && !this.subject.dynamic) checkSubject(this.subject.render({count: 1}), 'subject')
+    this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
+      templates,
+    })
+    this.fixed =
+      !this.fromStdin &&
+      ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
+
+    if (this.subject && !this.subject.dynamic) {
+      checkSubject(this.subject.render({count: 1}), 'subject')
+    }
   }
 
-  /** Bodies, in groups that were read together. @param limit maximum message size of the server, in bytes */
+  /**
+   * Bodies, in groups that were read together.
+   *
+   * @param limit maximum message size of the server, in bytes
+   */
   async *bodies(openInput: () => AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Body[]> {
-    if (!this.fromStdin) yield [undefined]
-    else if (this.options.framing === 'newline') yield* readLines(openInput(), limit)
+    if (!this.fromStdin) {
+      yield [undefined]
+    } else if (this.options.framing === 'newline') {
+      yield* readLines(openInput(), limit)
+    }
     // JSON needs up to six characters for a byte.
-    else if (this.options.framing === 'ndjson') yield* this.records(openInput(), 6 * limit + 64 * 1024)
-    else yield [await readBody(openInput(), limit)]
+    else if (this.options.framing === 'ndjson') {
+      yield* this.records(openInput(), 6 * limit + 64 * 1024)
+    } else {
+      yield [await readBody(openInput(), limit)]
+    }
   }
 
-  private async *records(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<string[]> {
+  private async *records(
+    input: AsyncIterable<Uint8Array>,
+    limit: number,
+  ): AsyncGenerator<string[]> {
     const {encoder, openDecodedCheck} = this.options
     for await (const texts of readObjects(input, limit)) {
       // Few inputs need the code of all formats.
-      if (!encoder && texts.some((text) => text.includes('"decoded"'))) this.checkDecoded ??= await openDecodedCheck?.()
+      if (!encoder && texts.some((text) => text.includes('"decoded"'))) {
+        this.checkDecoded ??= await openDecodedCheck?.()
+      }
       yield texts
     }
   }
@@ -92,7 +121,8 @@ export class Composer {
   /**
    * Creates `count` messages for each body.
    *
-   * @param skip called for invalid lines or records, which are then skipped; without it, their errors are thrown
+   * @param skip called for invalid lines or records, which are then skipped; without it, their
+   *   errors are thrown
    */
   *messages(
     bodies: Body[],
@@ -117,12 +147,16 @@ export class Composer {
   /** Adds the line or record to an error. */
   inPlace(error: unknown, place: number): unknown {
     if (!this.unit || !(error instanceof CliError)) return error
-    return new CliError(`${this.unit} ${number(place)}: ${error.message}`, {hint: error.hint, cause: error})
+    return new CliError(`${this.unit} ${number(place)}: ${error.message}`, {
+      hint: error.hint,
+      cause: error,
+    })
   }
 
   /** @param count number of the copy, from 1 */
   message(body: Body, count: number): Outgoing {
     if (typeof body === 'string') return this.replay(body, count)
+
     const values = {count}
     const subject = this.subject!.render(values)
     if (this.subject!.dynamic) checkSubject(subject, 'subject')
@@ -139,8 +173,8 @@ export class Composer {
   }
 
   /**
-   * Creates a message from a record. The subject of the command line replaces that of the record, and its headers are
-   * added.
+   * Creates a message from a record. The subject of the command line replaces that of the record,
+   * and its headers are added.
    */
   private replay(json: string, count: number): Outgoing & {time?: number} {
     const {encoder, timed} = this.options
@@ -150,11 +184,16 @@ export class Composer {
     const own = encoder ? withoutBodyHeaders(record.headers) : record.headers
     const headers = more ? [...(own ?? []), ...more] : own
     if (record.hasDecoded) this.checkDecoded?.(record, readDecoded(json))
-    const data = encoder ? encodeRecordBody(encoder, {...record, subject, headers}, json) : record.data
+    const data = encoder
+      ? encodeRecordBody(encoder, {...record, subject, headers}, json)
+      : record.data
     if (!timed) return {subject, headers, data}
 
     const time = Date.parse(String(record.time))
-    if (Number.isNaN(time)) throw new CliError('"time" is missing or not a time, and --pace needs it')
+    if (Number.isNaN(time)) {
+      throw new CliError('"time" is missing or not a time, and --pace needs it')
+    }
+
     return {subject, headers, data, time}
   }
 }
@@ -163,8 +202,14 @@ export class Composer {
 const readDecoded = (json: string): unknown => (parseJson(json) as {decoded?: unknown}).decoded
 
 /** Encodes `decoded` if a record has it, and otherwise its body. */
-function encodeRecordBody(encoder: BodyEncoder, {subject, headers, data, hasDecoded}: Recorded, json: string) {
+function encodeRecordBody(
+  encoder: BodyEncoder,
+  {subject, headers, data, hasDecoded}: Recorded,
+  json: string,
+) {
   if (!hasDecoded) return encoder.encode(data, subject, headers)
-  if (!encoder.hasFormat) throw new CliError('"decoded" needs a format in --encode', {hint: 'for example json,gzip'})
+  if (!encoder.hasFormat) {
+    throw new CliError('"decoded" needs a format in --encode', {hint: 'for example json,gzip'})
+  }
   return encoder.encode(Buffer.from(toJson(readDecoded(json))), subject, headers)
 }

@@ -16,8 +16,8 @@ type Fields = Record<string, unknown>
 const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
 
 /**
- * Decodes a record of a message: in the format of `encodeRecord`, which other programs can write too, of
- * `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
+ * Decodes a record of a message: in the format of `encodeRecord`, which other programs can write
+ * too, of `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
  *
  * @param defaultSubject for a record without a subject
  * @param usesDecoded whether `decoded` can take the place of the body
@@ -27,15 +27,22 @@ export function decodeRecord(json: string, defaultSubject?: string, usesDecoded 
   const record = parseObject(json) as Fields
   if (record.decoded === undefined) return readRecord(record, defaultSubject)
   const empty = record.key === undefined ? {data: ''} : {value: ''}
-  return {...readRecord(usesDecoded ? {...empty, ...record} : record, defaultSubject), hasDecoded: true}
+  return {
+    ...readRecord(usesDecoded ? {...empty, ...record} : record, defaultSubject),
+    hasDecoded: true,
+  }
 }
 
 function readRecord(record: Fields, defaultSubject?: string): Recorded {
   if (record.type === GET_RESPONSE) return readResponse(record, defaultSubject)
   if (isStored(record)) return readStored(record, defaultSubject)
   if (isEntry(record)) return readEntry(record, defaultSubject)
+
   const {subject = defaultSubject, reply, headers, hdrs, data, encoding, sequence, time} = record
-  if (reply !== undefined && typeof reply !== 'string') throw new CliError('"reply" is not a string')
+  if (reply !== undefined && typeof reply !== 'string') {
+    throw new CliError('"reply" is not a string')
+  }
+
   const list = readHeaders(headers, hdrs)
   return {
     subject: checkSubject(subject),
@@ -61,7 +68,8 @@ const isStored = ({seq, time, headers, encoding}: Fields): boolean =>
 function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: string): Recorded {
   return {
     subject: checkSubject(subject ?? defaultSubject),
-    headers: hdrs === undefined ? undefined : withoutFirstWrite(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
+    headers:
+      hdrs === undefined ? undefined : withoutFirstWrite(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
     data: decodeBase64(data, 'data'),
     time,
   }
@@ -70,12 +78,20 @@ function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: s
 const isEntry = ({key, subject, data}: Fields): boolean =>
   key !== undefined && subject === undefined && data === undefined
 
-/** A deleted key is a message with a header. It does not delete older messages, as the original may have done. */
-function readEntry({operation, headers, hdrs, value, encoding, created}: Fields, subject?: string): Recorded {
-  if (subject === undefined)
+/**
+ * A deleted key is a message with a header. It does not delete older messages, as the original may
+ * have done.
+ */
+function readEntry(
+  {operation, headers, hdrs, value, encoding, created}: Fields,
+  subject?: string,
+): Recorded {
+  if (subject === undefined) {
     throw new CliError('an entry of a bucket has no subject', {
       hint: 'give a subject, or store entries in a bucket with: nats kv import',
     })
+  }
+
   const own = readHeaders(headers, hdrs) ?? []
   const marker = operation === 'DELETE' ? 'DEL' : operation === 'PURGE' ? 'PURGE' : undefined
   const list: HeaderList = marker ? [['KV-Operation', marker], ...own] : own
@@ -93,10 +109,17 @@ function checkSubject(subject: unknown): string {
   return subject
 }
 
-/** Reads the member `name`, which is text or base64. @throws CliError */
+/**
+ * Reads the member `name`, which is text or base64.
+ *
+ * @throws CliError
+ */
 export function readBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
-  if (body === undefined)
-    throw new CliError(`it has no body: "${name}" is missing`, {hint: `for an empty body, write "${name}": ""`})
+  if (body === undefined) {
+    throw new CliError(`it has no body: "${name}" is missing`, {
+      hint: `for an empty body, write "${name}": ""`,
+    })
+  }
   if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`)
   if (encoding === 'base64') return decodeBase64(body, name)
   if (encoding !== 'utf8') throw new CliError('"encoding" is neither "utf8" nor "base64"')
@@ -111,14 +134,15 @@ function decodeBase64(text: unknown, name: string): Buffer {
 }
 
 /**
- * Headers that servers and consumers add, or that only apply to the first write. With them, a server would reject or
- * drop the message, or delete a schedule. docs/output.md lists them.
+ * Headers that servers and consumers add, or that only apply to the first write. With them, a
+ * server would reject or drop the message, or delete a schedule. docs/output.md lists them.
  */
 const OF_FIRST_WRITE =
   /^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
 
 /** The headers for another copy of a stored message. */
-export const withoutFirstWrite = (list: HeaderList | undefined) => list?.filter(([name]) => !OF_FIRST_WRITE.test(name))
+export const withoutFirstWrite = (list: HeaderList | undefined) =>
+  list?.filter(([name]) => !OF_FIRST_WRITE.test(name))
 
 export function parseObject(json: string): object {
   let value: unknown
@@ -127,7 +151,11 @@ export function parseObject(json: string): object {
   } catch {
     throw new CliError(`it is not JSON: ${jsonProblem(json)}`)
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new CliError('it is not a JSON object')
+
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw new CliError('it is not a JSON object')
+  }
+
   return value
 }
 
@@ -135,17 +163,22 @@ export function parseObject(json: string): object {
  * Reads the headers of a record.
  *
  * @param headers values by name: each a string or a list
- * @param block the header block in base64. It is used only if it agrees with `headers`, which may have been edited.
+ * @param block the header block in base64. It is used only if it agrees with `headers`, which may
+ *   have been edited.
  * @throws CliError
  */
 export function readHeaders(headers: unknown, block: unknown): HeaderList | undefined {
   if (headers === undefined || headers === null) return undefined
-  if (typeof headers !== 'object' || Array.isArray(headers)) throw new CliError('"headers" is not an object')
+  if (typeof headers !== 'object' || Array.isArray(headers)) {
+    throw new CliError('"headers" is not an object')
+  }
   if (block === undefined || block === null) return readHeaderValues(headers)
+
   const exact = decodeHeaders(decodeBase64(block, 'hdrs'))
   const byName = valuesByName(exact)
   const given = Object.entries(headers)
-  const isSame = ([name, values]: [string, unknown]) => JSON.stringify(values) === JSON.stringify(byName.get(name))
+  const isSame = ([name, values]: [string, unknown]) =>
+    JSON.stringify(values) === JSON.stringify(byName.get(name))
   return given.length === byName.size && given.every(isSame) ? exact : readHeaderValues(headers)
 }
 
@@ -153,8 +186,9 @@ function readHeaderValues(headers: object): HeaderList {
   const list: HeaderList = []
   for (const [name, values] of Object.entries(headers)) {
     for (const value of Array.isArray(values) ? values : [values]) {
-      if (typeof value !== 'string')
+      if (typeof value !== 'string') {
         throw new CliError(`header ${JSON.stringify(name)} is not a string or a list of strings`)
+      }
       const problem = headerProblem(name, value)
       if (problem) throw new CliError(problem)
       list.push([name, value])

@@ -15,7 +15,10 @@ export const schemaFlags = {
     '[SUBJECT=]FILE[:MESSAGE]',
     'Schema of protobuf or avro bodies: order.proto:shop.Order, order.avsc; of some subjects: "orders.>=order.avsc"; see `nats help bodies`',
   ),
-  'import-path': repeatable('FOLDER', 'Folder in which to find the files and types that a schema imports'),
+  'import-path': repeatable(
+    'FOLDER',
+    'Folder in which to find the files and types that a schema imports',
+  ),
 }
 
 export const encodeFlags = {

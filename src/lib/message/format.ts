@@ -12,11 +12,15 @@ import {
 } from './template-functions.ts'
 import {compileTemplate, type Template} from './templates.ts'
 
-const ofText = (get: (printed: Printed) => string | undefined) => text(({printed}) => get(printed!) ?? '')
-const ofNumber = (get: (printed: Printed) => Integer | undefined) => number(({printed}) => get(printed!) ?? 0)
+const ofText = (get: (printed: Printed) => string | undefined) =>
+  text(({printed}) => get(printed!) ?? '')
+const ofNumber = (get: (printed: Printed) => Integer | undefined) =>
+  number(({printed}) => get(printed!) ?? 0)
 const ofDate = (write: (date: Date) => string) => ofText(({time}) => write(new Date(time)))
 
-const body = ofText(({message: {data}}) => toText(Buffer.from(data.buffer, data.byteOffset, data.byteLength)))
+const body = ofText(({message: {data}}) =>
+  toText(Buffer.from(data.buffer, data.byteOffset, data.byteLength)),
+)
 
 /** All values of a header, because one can occur more than once. */
 const header = (wanted: string): Builtin =>
@@ -47,7 +51,11 @@ const common = {
   UnixNano: ofNumber(({time}) => BigInt(Math.round(time * 1000)) * 1000n),
 }
 const message = {Subject: ofText(({message}) => message.subject), Body: body, ...common}
-const stored = {...message, Stream: ofText(({stream}) => stream), Sequence: ofNumber(({sequence}) => sequence)}
+const stored = {
+  ...message,
+  Stream: ofText(({stream}) => stream),
+  Sequence: ofNumber(({sequence}) => sequence),
+}
 
 /** The functions of `--format` for each kind of output. */
 const VOCABULARIES = {

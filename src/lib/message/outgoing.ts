@@ -13,6 +13,7 @@ export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buf
   const block = encodeHeaders(headers)
   const size = data.length + (block?.length ?? 0)
   if (size <= limit) return block
+
   const what = block ? 'the message with its headers' : 'the message'
   throw new CliError(
     `${what} is ${number(size)} bytes, and the server takes at most ${number(limit)} (${bytes(limit)})`,

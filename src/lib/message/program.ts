@@ -2,12 +2,16 @@ import {CliError, UsageError} from '../base/errors.ts'
 import {isWindows} from '../os/platform.ts'
 import type {Message} from './headers.ts'
 
-/** Text in single or double quotes, an escaped character, a template action, white space, or any other character. */
+/**
+ * Text in single or double quotes, an escaped character, a template action, white space, or any
+ * other character.
+ */
 const PIECE = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|(\{\{.*?\}\})|(\s+)|./gsy
 
 /**
- * Splits a command line into arguments as a shell does, with quotes and backslashes, but without variables, wildcards,
- * `;` or `|`. A `{{template action}}` is not split. On Windows, a backslash outside of quotes has no special meaning.
+ * Splits a command line into arguments as a shell does, with quotes and backslashes, but without
+ * variables, wildcards, `;` or `|`. A `{{template action}}` is not split. On Windows, a backslash
+ * outside of quotes has no special meaning.
  *
  * @throws UsageError for an empty command or an open quote
  */
@@ -23,12 +27,19 @@ export function splitCommand(line: string, flag: string, windows = isWindows): s
     } else {
       word =
         (word ?? '') +
-        (single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? (windows ? undefined : escaped) ?? action ?? piece)
+        (single ??
+          double?.replace(/\\(["\\$`])/g, '$1') ??
+          (windows ? undefined : escaped) ??
+          action ??
+          piece)
     }
   }
+
   if (word !== undefined) words.push(word)
-  if (words.length === 0 || words[0] === '')
+  if (words.length === 0 || words[0] === '') {
     throw new UsageError(`${flag}: there is no command in ${JSON.stringify(line)}`)
+  }
+
   return words
 }
 
@@ -61,6 +72,7 @@ export async function runProgram(
       child.on('close', (code, signal) =>
         end(code === 0 ? undefined : signal ? `killed by ${signal}` : `exit status ${code}`),
       )
+
       // The program may exit without reading its input.
       child.stdin!.on('error', () => {})
       child.stdin!.end(input)
@@ -73,8 +85,8 @@ export async function runProgram(
 const SUBJECT = /\{\{\s*Subject\s*\}\}/g
 
 /**
- * `--translate COMMAND`: passes each body through a program. `{{Subject}}` is replaced after the arguments are split,
- * so that a subject cannot add arguments.
+ * `--translate COMMAND`: passes each body through a program. `{{Subject}}` is replaced after the
+ * arguments are split, so that a subject cannot add arguments.
  */
 export class Translation {
   readonly program: string
@@ -91,7 +103,11 @@ export class Translation {
     return runProgram([this.program, ...args], data, {signal})
   }
 
-  /** Returns the translated body. @throws CliError if the program fails */
+  /**
+   * Returns the translated body.
+   *
+   * @throws CliError if the program fails
+   */
   async bodyOf(message: Message): Promise<Uint8Array> {
     const {stdout, failure} = await this.run(message)
     if (failure) throw new CliError(`--translate: ${this.program}: ${failure}`)

@@ -30,7 +30,11 @@ export const toRecord = (message: Message, time: Date): MessageRecord =>
  * @param time when the message was received, in milliseconds since the epoch
  * @param extra more members, as `,"name":value`
  */
-export function encodeRecord({subject, reply, headers, data, decoded}: Message, time: number, extra = ''): string {
+export function encodeRecord(
+  {subject, reply, headers, data, decoded}: Message,
+  time: number,
+  extra = '',
+): string {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
   const utf8 = isUtf8(bytes)
   let json = `{"subject":${JSON.stringify(subject)}`
@@ -44,7 +48,8 @@ export function encodeRecord({subject, reply, headers, data, decoded}: Message, 
 }
 
 /** Whether `publish` accepts a header as text. */
-const isPlain = ([name, value]: HeaderList[number]) => !headerProblem(name, value) && value.isWellFormed()
+const isPlain = ([name, value]: HeaderList[number]) =>
+  !headerProblem(name, value) && value.isWellFormed()
 
 /** Groups the values by name. U+FFFD replaces bytes that are not UTF-8. */
 export function valuesByName(headers: HeaderList): Map<string, string[]> {
@@ -59,11 +64,13 @@ export function valuesByName(headers: HeaderList): Map<string, string[]> {
 }
 
 /**
- * Encodes the members `headers` and, if necessary, `hdrs`. It avoids an object, because a header may have the name
- * __proto__.
+ * Encodes the members `headers` and, if necessary, `hdrs`. It avoids an object, because a header
+ * may have the name __proto__.
  */
 export function encodeHeaderMembers(headers: HeaderList): string {
-  const values = [...valuesByName(headers)].map(([name, values]) => `${JSON.stringify(name)}:${JSON.stringify(values)}`)
+  const values = [...valuesByName(headers)].map(
+    ([name, values]) => `${JSON.stringify(name)}:${JSON.stringify(values)}`,
+  )
   const members = `"headers":{${values.join(',')}}`
   if (headers.every(isPlain)) return members
   return `${members},"hdrs":"${encodeHeaders(headers)!.toString('base64')}"`
@@ -78,7 +85,11 @@ export type PrintedParts = {headersOnly?: boolean; subjectsOnly?: boolean}
 const NEWLINE = Buffer.from('\n')
 
 /** Formats a message as text: the headline, the headers, the body and a blank line. */
-export function renderMessage(headline: string, {headers, data}: Message, parts: PrintedParts = {}): Uint8Array {
+export function renderMessage(
+  headline: string,
+  {headers, data}: Message,
+  parts: PrintedParts = {},
+): Uint8Array {
   const {headersOnly, subjectsOnly} = parts
   let head = `${headline}\n`
   if (!subjectsOnly && headers?.length) head += `${headerLines(headers).join('\n')}\n\n`
@@ -86,11 +97,15 @@ export function renderMessage(headline: string, {headers, data}: Message, parts:
   return headersOnly || subjectsOnly ? top : Buffer.concat([top, renderBody(data), NEWLINE])
 }
 
-/** Adds a newline to a body without one. An empty body is an empty line if `raw`, and `nil body` otherwise. */
+/**
+ * Adds a newline to a body without one. An empty body is an empty line if `raw`, and `nil body`
+ * otherwise.
+ */
 export function renderBody(data: Uint8Array, {raw}: {raw?: boolean} = {}): Uint8Array {
   if (data.length === 0) return Buffer.from(raw ? '\n' : 'nil body\n')
   return data.at(-1) === 0x0a ? data : Buffer.concat([data, NEWLINE])
 }
 
 /** `Name: value` lines without newlines. */
-export const headerLines = (headers: HeaderList): string[] => headers.map(([name, value]) => `${name}: ${value}`)
+export const headerLines = (headers: HeaderList): string[] =>
+  headers.map(([name, value]) => `${name}: ${value}`)

@@ -8,7 +8,10 @@ import {checkLiveness} from '../wire/liveness.ts'
 import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
-/** If the number of replies is unknown, stop after a silence of this many times the round trip of the last one. */
+/**
+ * If the number of replies is unknown, stop after a silence of this many times the round trip of
+ * the last one.
+ */
 export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
 
@@ -57,9 +60,9 @@ export class Requester {
   }
 
   /**
-   * Sends a request, and yields its replies. They may have other subjects, for example if a consumer replies with a
-   * message. Each request has its own subscription, so that a consumer does not deliver to a request that has timed
-   * out.
+   * Sends a request, and yields its replies. They may have other subjects, for example if a
+   * consumer replies with a message. Each request has its own subscription, so that a consumer does
+   * not deliver to a request that has timed out.
    *
    * @throws IncompleteAnswer; PermissionViolationError
    */
@@ -67,12 +70,14 @@ export class Requester {
     const {replies: wanted, untilEmpty, timeout, gap, silenceFactor = 0} = options
     const inbox = this.newInbox()
     const replies: Reply[] = []
+
     let failure: unknown
     let wake = () => {}
     const fail = (error: unknown) => {
       failure ??= error
       wake()
     }
+
     let isAnswered = false
     const started = performance.now()
     this.unsubscribe()
@@ -83,11 +88,15 @@ export class Requester {
         wake()
       },
     })
+
     try {
       this.publish(request, inbox)
-      // The server reports permission violations before it answers this PING. Ignore other errors, because a reply may
-      // still arrive after the connection was lost.
-      if (request.subject !== this.lastSubject) this.nc.flush().catch((error) => isRefusal(error) && fail(error))
+      // The server reports permission violations before it answers this PING. Ignore other errors,
+      // because a reply may still arrive after the connection was lost.
+      if (request.subject !== this.lastSubject) {
+        this.nc.flush().catch((error) => isRefusal(error) && fail(error))
+      }
+
       this.lastSubject = request.subject
 
       const end = started + timeout
@@ -96,14 +105,19 @@ export class Requester {
         const reply = replies.shift()
         if (reply) {
           if (isNoResponders(reply.message)) throw noResponders(request)
+
           received++
           yield reply
           isAnswered = received === wanted || (untilEmpty && reply.message.data.length === 0)
           if (isAnswered) return
-          if (gap !== undefined)
+
+          if (gap !== undefined) {
             deadline = Math.min(end, started + reply.rtt + Math.max(gap, silenceFactor * reply.rtt))
+          }
+
           continue
         }
+
         if (failure) throw failure
         const left = deadline - performance.now()
         if (left <= 0) {
@@ -111,6 +125,7 @@ export class Requester {
           if (received === 0) checkLiveness(this.nc)
           throw incomplete(request, options, received)
         }
+
         await new Promise<void>((resolve) => {
           const cancel = after(left, resolve)
           wake = () => {
@@ -161,13 +176,18 @@ function incomplete({subject}: Outgoing, options: RequestOptions, received: numb
       hint: 'raise --timeout to wait longer',
     })
   }
+
   const missing = untilEmpty
     ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but none that is empty`
     : `only ${number(received)} of ${number(replies)} replies`
   const limits =
-    gap === undefined ? goDuration(timeout) : `${goDuration(timeout)}, or ${goDuration(gap)} after the last`
+    gap === undefined
+      ? goDuration(timeout)
+      : `${goDuration(timeout)}, or ${goDuration(gap)} after the last`
+
   return new IncompleteAnswer(`${missing} came on "${subject}" within ${limits}`, {
     exitCode: ExitCode.Partial,
-    hint: gap === undefined ? 'raise --timeout to wait longer' : 'raise --reply-timeout to wait longer',
+    hint:
+      gap === undefined ? 'raise --timeout to wait longer' : 'raise --reply-timeout to wait longer',
   })
 }

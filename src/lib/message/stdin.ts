@@ -12,8 +12,8 @@ import {bytes, number} from '../output/human.ts'
 type Input = AsyncIterable<Uint8Array>
 
 /**
- * Whether the body is read from stdin. This does not depend on whether stdin is a terminal or a pipe, so that commands
- * work the same in a `while read` loop.
+ * Whether the body is read from stdin. This does not depend on whether stdin is a terminal or a
+ * pipe, so that commands work the same in a `while read` loop.
  */
 export const readsStdin = (body: string | undefined, forced: boolean | undefined): boolean =>
   forced === true || body === undefined || body === '-'
@@ -33,6 +33,7 @@ async function readAll(input: Input, limit: number, tooLarge: () => CliError): P
     if (size > limit) throw tooLarge()
     chunks.push(chunk)
   }
+
   return Buffer.concat(chunks, size)
 }
 
@@ -44,6 +45,7 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
   let begun: Uint8Array[] = []
   let size = 0
   let count = 0
+
   const take = () => {
     const line = Buffer.concat(begun, size)
     begun = []
@@ -51,6 +53,7 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
     count++
     return line
   }
+
   for await (const chunk of input) {
     const lines: Buffer[] = []
     for (let from = 0; from < chunk.length; ) {
@@ -58,15 +61,18 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
       const end = newline < 0 ? chunk.length : newline
       begun.push(chunk.subarray(from, end))
       size += end - from
+
       if (size > limit) {
         if (lines.length > 0) yield lines
         throw inputTooLarge(`line ${number(count + 1)} of the input is`, limit)
       }
+
       if (newline >= 0) lines.push(take())
       from = end + 1
     }
     if (lines.length > 0) yield lines
   }
+
   if (size > 0) yield [take()]
 }
 
@@ -81,25 +87,29 @@ const COMMA = 0x2c
 const isSpace = (byte: number) => byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09
 
 /**
- * Reads one text per JSON object: one per line, without separators, over several lines, or as items of an array, in
- * UTF-8 or UTF-16. It only finds the ends of the objects; the caller parses them.
+ * Reads one text per JSON object: one per line, without separators, over several lines, or as items
+ * of an array, in UTF-8 or UTF-16. It only finds the ends of the objects; the caller parses them.
  */
 export async function* readObjects(input: Input, limit: number): AsyncGenerator<string[]> {
   let begun: Uint8Array[] = []
   let size = 0
   let depth = 0
+
   /** Number of open arrays in the current object. */
   let arrays = 0
   let isInArray = false
   let inString = false
   let escaped = false
   let count = 0
-  const problem = (text: string) => new CliError(`record ${number(count + 1)} of the input is ${text}`)
+  const problem = (text: string) =>
+    new CliError(`record ${number(count + 1)} of the input is ${text}`)
+
   const tooDeep = () => problem(`nested more than ${MAX_DEPTH} levels deep`)
   for await (const chunk of toUtf8(input)) {
     const objects: string[] = []
     let from = 0
     let fault: CliError | undefined
+
     for (let i = 0; i < chunk.length && !fault; i++) {
       const byte = chunk[i]!
       if (inString) {
@@ -128,33 +138,44 @@ export async function* readObjects(input: Input, limit: number): AsyncGenerator<
         const object = Buffer.concat(begun)
         if (isUtf8(object)) objects.push(object.toString())
         else fault = problem('not valid UTF-8')
+
         begun = []
         size = 0
         arrays = 0
         count++
       }
     }
+
     if (objects.length > 0) yield objects
     if (fault) throw fault
     if (depth === 0) continue
+
     begun.push(chunk.subarray(from))
     size += chunk.length - from
     if (size > limit) throw inputTooLarge(`record ${number(count + 1)} of the input is`, limit)
   }
+
   if (depth > 0 || isInArray) throw problem('cut off')
 }
 
 const inputTooLarge = (what: string, limit: number): CliError =>
-  new CliError(`${what} larger than ${number(limit)} bytes (${bytes(limit)}), the most that the server takes`, {
-    hint: PAYLOAD_HINT,
-  })
+  new CliError(
+    `${what} larger than ${number(limit)} bytes (${bytes(limit)}), the most that the server takes`,
+    {
+      hint: PAYLOAD_HINT,
+    },
+  )
 
 type Options = FileOptions & {signal?: AbortSignal}
 
 /** The name of a file, or `-`, in errors. */
 export const inputName = (file: string): string => (file === '-' ? 'stdin' : quote(file))
 
-/** Reads a file of the command line; `-` is stdin. @throws CliError with the name of the file */
+/**
+ * Reads a file of the command line; `-` is stdin.
+ *
+ * @throws CliError with the name of the file
+ */
 export async function readInputBytes(file: string, options: Options = {}): Promise<Buffer> {
   if (file !== '-') return readNamedBytes(file, options)
   const {signal, name = inputName(file), maxSize = MAX_FILE_SIZE} = options

@@ -1,4 +1,7 @@
-/** Values by subject pattern, as a tree of tokens. Comparing a pattern with each of thousands would take seconds. */
+/**
+ * Values by subject pattern, as a tree of tokens. Comparing a pattern with each of thousands would
+ * take seconds.
+ */
 export class SubjectIndex<T> {
   private readonly children = new Map<string, SubjectIndex<T>>()
   private readonly values: T[] = []
@@ -23,6 +26,7 @@ export class SubjectIndex<T> {
       yield* this.values
       return
     }
+
     yield* this.children.get('>')?.values ?? []
     if (token === '>') for (const child of this.others()) yield* child.all()
     else if (token === '*') for (const child of this.others()) yield* child.find(rest)

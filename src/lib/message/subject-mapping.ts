@@ -9,9 +9,13 @@ import {checkSubject, matcher} from './subject.ts'
  * @returns a function that returns undefined if a subject does not match `source`
  * @throws UsageError
  */
-export function subjectMapping(source: string, destination: string): (subject: string) => string | undefined {
+export function subjectMapping(
+  source: string,
+  destination: string,
+): (subject: string) => string | undefined {
   checkSubject(source, 'SOURCE', {wildcards: true})
-  const [from, to] = [source.split('.'), destination.split('.')]
+  const from = source.split('.')
+  const to = destination.split('.')
   const hasFullWildcard = from.at(-1) === '>'
   const wrong = problem(to, hasFullWildcard)
   if (wrong) throw new UsageError(`invalid mapping destination: ${quote(destination)} ${wrong}`)
@@ -20,6 +24,7 @@ export function subjectMapping(source: string, destination: string): (subject: s
     (token) => functionOf(token, from) ?? (() => token),
   )
   const matches = matcher([source])
+
   return (subject) => {
     if (!matches(subject)) return undefined
     const tokens = subject.split('.')
@@ -29,23 +34,35 @@ export function subjectMapping(source: string, destination: string): (subject: s
 }
 
 function problem(destination: string[], hasFullWildcard: boolean): string | undefined {
-  if (destination.includes('*')) return 'has a wildcard: name those of SOURCE, as $1 or {{wildcard(1)}}'
+  if (destination.includes('*')) {
+    return 'has a wildcard: name those of SOURCE, as $1 or {{wildcard(1)}}'
+  }
   if (destination.includes('')) return 'has an empty token: dots stand between tokens'
   if (destination.some((token) => /\s/.test(token) && !isCall(token))) return 'contains white space'
+
   const end = hasFullWildcard ? destination.length - 1 : -1
-  return destination.indexOf('>') === end ? undefined : 'has to end with > when SOURCE does, and only then'
+  return destination.indexOf('>') === end
+    ? undefined
+    : 'has to end with > when SOURCE does, and only then'
 }
 
 /** Creates one or more tokens of the mapped subject. */
 type Part = (tokens: string[], subject: string) => string
 
-/** Reads the arguments of a mapping function by their index. @throws UsageError */
+/**
+ * Reads the arguments of a mapping function by their index.
+ *
+ * @throws UsageError
+ */
 type Arguments = {
   text(i: number): string
   number(i: number): number
   /** The index of the token that the wildcard with this number matches. */
   token(i: number): number
-  /** The indexes of the tokens for this argument and all later ones; empty if the source has no wildcards. */
+  /**
+   * The indexes of the tokens for this argument and all later ones; empty if the source has no
+   * wildcards.
+   */
   tokensFrom(i: number): number[]
 }
 
@@ -60,15 +77,18 @@ const FUNCTIONS: Record<string, MappingFunction> = {
     return (tokens) => tokens[at]!
   }),
   partition: withArguments(1, Infinity, (args) => {
-    const [count, chosen] = [args.number(0), args.tokensFrom(1)]
-    return (tokens, subject) => partition(chosen.length ? chosen.map((at) => tokens[at]).join('') : subject, count)
+    const count = args.number(0)
+    const chosen = args.tokensFrom(1)
+    return (tokens, subject) =>
+      partition(chosen.length ? chosen.map((at) => tokens[at]).join('') : subject, count)
   }),
   random: withArguments(1, 1, (args) => {
     const count = Math.max(args.number(0), 0)
     return () => String(Math.floor(Math.random() * count))
   }),
   split: withArguments(2, 2, (args) => {
-    const [at, delimiter] = [args.token(0), args.text(1)]
+    const at = args.token(0)
+    const delimiter = args.text(1)
     return (tokens) => split(tokens[at]!, delimiter)
   }),
   splitfromleft: cutting((token, size) => [token.subarray(0, size), token.subarray(size)]),
@@ -82,7 +102,8 @@ const FUNCTIONS: Record<string, MappingFunction> = {
 /** Creates a function that cuts a token after a number of bytes. Shorter tokens stay whole. */
 function cutting(cut: (token: Buffer, size: number) => Buffer[]): MappingFunction {
   return withArguments(2, 2, (args) => {
-    const [at, size] = [args.token(0), args.number(1)]
+    const at = args.token(0)
+    const size = args.number(1)
     return (tokens) => {
       const bytes = Buffer.from(tokens[at]!)
       return size > 0 && size < bytes.length ? cut(bytes, size).join('.') : tokens[at]!
@@ -91,12 +112,17 @@ function cutting(cut: (token: Buffer, size: number) => Buffer[]): MappingFunctio
 }
 
 /** Creates a function with at least `fewest` and at most `most` arguments. */
-function withArguments(fewest: number, most: number, make: (args: Arguments) => Part): MappingFunction {
+function withArguments(
+  fewest: number,
+  most: number,
+  make: (args: Arguments) => Part,
+): MappingFunction {
   return {fewest, most, make}
 }
 
 /** Whether a token of a destination is written as a function: `{{wildcard(1)}}`. */
-const isCall = (token: string): boolean => token.length > 4 && token.startsWith('{{') && token.endsWith('}}')
+const isCall = (token: string): boolean =>
+  token.length > 4 && token.startsWith('{{') && token.endsWith('}}')
 
 /**
  * The function that a token of the destination calls, if any. `$1` is short for `{{wildcard(1)}}`.
@@ -137,11 +163,14 @@ function readArguments(args: string[], token: string, source: string[]): Argumen
     },
     token(i: number) {
       const number = read.number(i)
-      if (number > wildcards.length) throw refusal('wildcard index out of range', token, `: [${number}]`)
+      if (number > wildcards.length) {
+        throw refusal('wildcard index out of range', token, `: [${number}]`)
+      }
       // The server takes the first token for a number below 1.
       return wildcards[number - 1] ?? 0
     },
-    tokensFrom: (i: number) => (isLiteral ? [] : args.slice(i).map((_, more) => read.token(i + more))),
+    tokensFrom: (i: number) =>
+      isLiteral ? [] : args.slice(i).map((_, more) => read.token(i + more)),
   }
   return read
 }
@@ -153,7 +182,10 @@ function partition(key: string, count: number): string {
   return String(count === 0 ? 0 : (hash >>> 0) % (count >>> 0))
 }
 
-/** Splits a token. Like the server, omits empty parts, but keeps one if the token starts with two delimiters. */
+/**
+ * Splits a token. Like the server, omits empty parts, but keeps one if the token starts with two
+ * delimiters.
+ */
 function split(token: string, delimiter: string): string {
   const parts = delimiter === '' ? [...token] : token.split(delimiter)
   const joined = parts.filter(Boolean).join('.')
@@ -162,6 +194,8 @@ function split(token: string, delimiter: string): string {
 
 function slices(token: Buffer, first: number, size: number): Buffer[] {
   const found = [token.subarray(0, first)]
-  for (let from = first; from < token.length; from += size) found.push(token.subarray(from, from + size))
+  for (let from = first; from < token.length; from += size) {
+    found.push(token.subarray(from, from + size))
+  }
   return found
 }

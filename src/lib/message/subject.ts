@@ -5,8 +5,9 @@ import {quote} from '../base/secrets.ts'
 export const MAX_SUBJECT_LENGTH = 4096
 
 /**
- * Checks a subject (https://docs.nats.io/nats-concepts/subjects) before it is sent: the server closes the connection
- * for some invalid subjects, and accepts others that no subscription can receive.
+ * Checks a subject (https://docs.nats.io/nats-concepts/subjects) before it is sent: the server
+ * closes the connection for some invalid subjects, and accepts others that no subscription can
+ * receive.
  *
  * @param what names the text in an error: `subject`, `--reply`
  * @throws UsageError
@@ -19,20 +20,30 @@ export function checkSubject(subject: string, what = 'subject', {wildcards = fal
 
 function problem(subject: string, wildcards: boolean): string | undefined {
   if (subject === '') return 'is empty'
-  if (Buffer.byteLength(subject) > MAX_SUBJECT_LENGTH) return `is longer than ${MAX_SUBJECT_LENGTH} bytes`
+  if (Buffer.byteLength(subject) > MAX_SUBJECT_LENGTH) {
+    return `is longer than ${MAX_SUBJECT_LENGTH} bytes`
+  }
   if (/[\s\0]/.test(subject)) return 'contains white space'
   if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: dots stand between tokens'
-  if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) return 'has a wildcard: a message goes to one subject'
+  if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) {
+    return 'has a wildcard: a message goes to one subject'
+  }
   if (/(^|\.)>\./.test(subject)) return 'has > before its end: it stands for all the rest'
   return undefined
 }
 
-/** Checks the name of a queue group. @throws UsageError */
+/**
+ * Checks the name of a queue group.
+ *
+ * @throws UsageError
+ */
 export function checkQueue(queue: string): void {
-  if (queue === '' || /[\s\0]/.test(queue))
+  if (queue === '' || /[\s\0]/.test(queue)) {
     throw new UsageError(`--queue: ${quote(queue)} is not a name without white space`)
-  if (Buffer.byteLength(queue) > MAX_SUBJECT_LENGTH)
+  }
+  if (Buffer.byteLength(queue) > MAX_SUBJECT_LENGTH) {
     throw new UsageError(`--queue: ${quote(queue)} is longer than ${MAX_SUBJECT_LENGTH} bytes`)
+  }
 }
 
 /** Returns a function that matches subjects with any of the patterns. */
@@ -47,27 +58,35 @@ export function matcher(patterns: string[]): (subject: string) => boolean {
 function matches(pattern: string[], tokens: string[]): boolean {
   const rest = pattern.at(-1) === '>'
   if (rest ? tokens.length < pattern.length : tokens.length !== pattern.length) return false
-  return pattern.every((token, i) => token === '*' || (token === '>' && rest) || token === tokens[i])
+  return pattern.every(
+    (token, i) => token === '*' || (token === '>' && rest) || token === tokens[i],
+  )
 }
 
 /** Whether every subject that matches `inner` also matches `outer`. */
 export function covers(outer: string, inner: string): boolean {
-  const [wide, narrow] = [outer.split('.'), inner.split('.')]
+  const wide = outer.split('.')
+  const narrow = inner.split('.')
   for (const [i, token] of wide.entries()) {
     if (token === '>') return narrow.length > i
-    if (i >= narrow.length || narrow[i] === '>' || (token !== '*' && token !== narrow[i])) return false
+    if (i >= narrow.length || narrow[i] === '>' || (token !== '*' && token !== narrow[i])) {
+      return false
+    }
   }
+
   return wide.length === narrow.length
 }
 
 /** Whether some subject matches both patterns. */
 export function overlap(one: string, other: string): boolean {
-  const [a, b] = [one.split('.'), other.split('.')]
+  const a = one.split('.')
+  const b = other.split('.')
   for (let i = 0; i < Math.max(a.length, b.length); i++) {
     if (i >= a.length || i >= b.length) return false
     if (a[i] === '>' || b[i] === '>') return true
     if (a[i] !== b[i] && a[i] !== '*' && b[i] !== '*') return false
   }
+
   return true
 }
 

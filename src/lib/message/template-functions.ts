@@ -27,7 +27,9 @@ export type TemplateValues = {
 
 export type Builtin = {kind: ValueKind; of: (values: TemplateValues) => TemplateValue}
 
-/** The functions of a kind of templates. Those that take a text in quotes are functions here too. */
+/**
+ * The functions of a kind of templates. Those that take a text in quotes are functions here too.
+ */
 export type Vocabulary = Record<string, Builtin | ((argument: string) => Builtin)>
 
 export const text = (of: Builtin['of']): Builtin => ({kind: 'text', of})
@@ -50,11 +52,12 @@ export const replyBuiltins: Record<string, Builtin> = {
 }
 
 /** A token of the request's subject; empty after the last one. */
-export const subjectToken = (index: number): Builtin => text(({request}) => request?.subject.split('.')[index] ?? '')
+export const subjectToken = (index: number): Builtin =>
+  text(({request}) => request?.subject.split('.')[index] ?? '')
 
 /**
- * Nanoseconds from the epoch to the start of the steady clock. Set at first use, because the executable contains
- * modules that were loaded when it was built.
+ * Nanoseconds from the epoch to the start of the steady clock. Set at first use, because the
+ * executable contains modules that were loaded when it was built.
  */
 let clockOffset: bigint | undefined
 
@@ -70,9 +73,15 @@ export function randomText(one: number, other: number): string {
   const shortest = Math.min(one, other)
   const longest = Math.max(one, other)
   let text = ''
-  for (let left = shortest + Math.floor(Math.random() * (longest - shortest + 1)); left > 0; left--) {
+
+  for (
+    let left = shortest + Math.floor(Math.random() * (longest - shortest + 1));
+    left > 0;
+    left--
+  ) {
     text += LETTERS[Math.floor(Math.random() * LETTERS.length)]
   }
+
   return text
 }
 
@@ -101,14 +110,24 @@ export type ValueKind = 'text' | 'number'
 const MAX_WIDTH = 1_000_000
 const DIRECTIVE = /%([-+ 0]*)(\d*)(?:\.(\d*))?(.|$)/gsu
 
-type Flags = {minus: boolean; plus: boolean; space: boolean; zero: boolean; precision: number | undefined}
+type Flags = {
+  minus: boolean
+  plus: boolean
+  space: boolean
+  zero: boolean
+  precision: number | undefined
+}
 type Verb = {kinds: ValueKind[]; write: (value: TemplateValue, flags: Flags) => string}
 
 const upper = (text: string) => text.toUpperCase()
 const hex = (change: (digits: string) => string): Verb => ({
   kinds: ['number', 'text'],
   write: (value, flags) =>
-    change(typeof value === 'string' ? Buffer.from(value).toString('hex') : digits(BigInt(value), 16, flags)),
+    change(
+      typeof value === 'string'
+        ? Buffer.from(value).toString('hex')
+        : digits(BigInt(value), 16, flags),
+    ),
 })
 
 /** Verbs of Go's fmt package (https://pkg.go.dev/fmt) for whole numbers and texts. */
@@ -116,7 +135,10 @@ const VERBS: Record<string, Verb> = {
   d: {kinds: ['number'], write: (value, flags) => digits(BigInt(value), 10, flags)},
   x: hex((text) => text),
   X: hex(upper),
-  s: {kinds: ['text'], write: (value, {precision}) => [...String(value)].slice(0, precision).join('')},
+  s: {
+    kinds: ['text'],
+    write: (value, {precision}) => [...String(value)].slice(0, precision).join(''),
+  },
   q: {kinds: ['text'], write: (value) => quote(String(value))},
   v: {
     kinds: ['number', 'text'],
@@ -124,26 +146,40 @@ const VERBS: Record<string, Verb> = {
   },
 }
 
-/** Compiles a format of Go's Printf for arguments of these kinds. @throws Error */
-export function compileFormat(format: string, kinds: ValueKind[]): (args: TemplateValue[]) => string {
+/**
+ * Compiles a format of Go's Printf for arguments of these kinds.
+ *
+ * @throws Error
+ */
+export function compileFormat(
+  format: string,
+  kinds: ValueKind[],
+): (args: TemplateValue[]) => string {
   const parts: (string | ((args: TemplateValue[]) => string))[] = []
   let used = 0
   let rest = 0
+
   for (const match of format.matchAll(DIRECTIVE)) {
     const [directive, marks = '', width = '', precision, letter = ''] = match
     parts.push(format.slice(rest, match.index))
     rest = match.index + directive.length
+
     if (letter === '%') {
       parts.push('%')
       continue
     }
+
     const verb = Object.hasOwn(VERBS, letter) ? VERBS[letter]! : undefined
     if (!verb) throw new Error(`printf has no ${directive}`)
-    if (Math.max(Number(width), Number(precision ?? 0)) > MAX_WIDTH) throw new Error(`printf: ${directive} is too wide`)
+    if (Math.max(Number(width), Number(precision ?? 0)) > MAX_WIDTH) {
+      throw new Error(`printf: ${directive} is too wide`)
+    }
+
     const at = used++
     const kind = kinds[at]
     if (!kind) throw new Error(`printf has no argument for ${directive}`)
     if (!verb.kinds.includes(kind)) throw new Error(`printf: ${directive} does not suit a ${kind}`)
+
     const flags: Flags = {
       minus: marks.includes('-'),
       plus: marks.includes('+'),
@@ -153,8 +189,12 @@ export function compileFormat(format: string, kinds: ValueKind[]): (args: Templa
     }
     parts.push((args) => pad(verb.write(args[at]!, flags), Number(width), kind, flags))
   }
+
   parts.push(format.slice(rest))
-  if (used < kinds.length) throw new Error(`printf has ${kinds.length} arguments, and its format takes ${used}`)
+  if (used < kinds.length) {
+    throw new Error(`printf has ${kinds.length} arguments, and its format takes ${used}`)
+  }
+
   return (args) => parts.map((part) => (typeof part === 'string' ? part : part(args))).join('')
 }
 
@@ -190,7 +230,9 @@ function quote(text: string): string {
     const code = character.codePointAt(0)!
     if (ESCAPES[character]) return ESCAPES[character]
     if (code < 0x80) return `\\x${code.toString(16).padStart(2, '0')}`
-    return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\U${code.toString(16).padStart(8, '0')}`
+    return code < 0x10000
+      ? `\\u${code.toString(16).padStart(4, '0')}`
+      : `\\U${code.toString(16).padStart(8, '0')}`
   })
   return `"${quoted}"`
 }

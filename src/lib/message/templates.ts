@@ -25,31 +25,41 @@ type TemplateOptions = {inReply?: boolean; words?: Vocabulary}
 export const literal = (text: string): Template => ({dynamic: false, render: () => text})
 
 /**
- * Compiles a template. It supports this part of Go's templates (https://pkg.go.dev/text/template): the functions of the
- * Go client (`{{Count}}`, `{{.Count}}`), `printf`, strings, whole numbers, pipelines, parentheses, comments, and dashes
- * that trim white space. With `inReply`, there are also Request and the tokens of its subject: `{{0}}`, `{{1}}`.
- * `words` replaces the functions of the Go client.
+ * Compiles a template. It supports this part of Go's templates (https://pkg.go.dev/text/template):
+ * the functions of the Go client (`{{Count}}`, `{{.Count}}`), `printf`, strings, whole numbers,
+ * pipelines, parentheses, comments, and dashes that trim white space. With `inReply`, there are
+ * also Request and the tokens of its subject: `{{0}}`, `{{1}}`. `words` replaces the functions of
+ * the Go client.
  *
  * @param what names the text in an error: `body`, `subject`, `header X`
  * @throws UsageError for anything else
  */
-export function compileTemplate(text: string, what: string, options: TemplateOptions = {}): Template {
+export function compileTemplate(
+  text: string,
+  what: string,
+  options: TemplateOptions = {},
+): Template {
   const parts: (string | Expression)[] = []
   let rest = 0
   let trim = false
+
   const copy = (end: number, trimEnd: boolean) => {
     let part = text.slice(rest, end)
     if (trim) part = part.replace(/^[ \t\r\n]+/, '')
     if (trimEnd) part = part.replace(/[ \t\r\n]+$/, '')
     if (part !== '') parts.push(part)
   }
+
   for (let open = text.indexOf('{{'); open >= 0; open = text.indexOf('{{', rest)) {
     const {expression, end, trimsBefore, trimsAfter} = readAction(text, open, what, options)
     copy(open, trimsBefore)
-    if (expression) parts.push(expression.fixed === undefined ? expression : String(expression.fixed))
+    if (expression) {
+      parts.push(expression.fixed === undefined ? expression : String(expression.fixed))
+    }
     rest = end
     trim = trimsAfter
   }
+
   copy(text.length, false)
 
   if (parts.every((part) => typeof part === 'string')) return literal(parts.join(''))
@@ -64,19 +74,33 @@ export function compileTemplate(text: string, what: string, options: TemplateOpt
 }
 
 /** Templates of header values. `render` returns undefined without headers. */
-export type HeaderTemplates = {dynamic: boolean; render(values: TemplateValues): HeaderList | undefined}
+export type HeaderTemplates = {
+  dynamic: boolean
+  render(values: TemplateValues): HeaderList | undefined
+}
 
-export function compileHeaders(list: HeaderList, options: {templates: boolean; inReply?: boolean}): HeaderTemplates {
+export function compileHeaders(
+  list: HeaderList,
+  options: {templates: boolean; inReply?: boolean},
+): HeaderTemplates {
   const compiled = list.map(([name, value]) => {
-    return [name, options.templates ? compileTemplate(value, `header ${name}`, options) : literal(value)] as const
+    return [
+      name,
+      options.templates ? compileTemplate(value, `header ${name}`, options) : literal(value),
+    ] as const
   })
+
   const dynamic = compiled.some(([, template]) => template.dynamic)
   return {
     dynamic,
     render(values) {
       if (compiled.length === 0) return undefined
-      // Line breaks, such as those of a request that is repeated in a header of its reply, must not add headers.
-      return compiled.map(([name, template]) => [name, template.render(values).replace(/\s*[\r\n]+\s*/g, ' ')])
+      // Line breaks, such as those of a request that is repeated in a header of its reply, must not
+      // add headers.
+      return compiled.map(([name, template]) => [
+        name,
+        template.render(values).replace(/\s*[\r\n]+\s*/g, ' '),
+      ])
     },
   }
 }
@@ -84,23 +108,42 @@ export function compileHeaders(list: HeaderList, options: {templates: boolean; i
 /** `fixed` is the value of a constant. */
 type Expression = Builtin & {fixed?: TemplateValue}
 
-const fixed = (kind: ValueKind, value: TemplateValue): Expression => ({kind, fixed: value, of: () => value})
+const fixed = (kind: ValueKind, value: TemplateValue): Expression => ({
+  kind,
+  fixed: value,
+  of: () => value,
+})
 
 /** A string, a whole number, a name with or without a dot, or a sign, after white space. */
-const TOKEN = /\s*(?:("(?:[^"\\\n]|\\.)*")|`([^`]*)`|([-+]?\d+)(?![\w.])|\.?([A-Za-z_]\w*)|([()|]))/y
+const TOKEN =
+  /\s*(?:("(?:[^"\\\n]|\\.)*")|`([^`]*)`|([-+]?\d+)(?![\w.])|\.?([A-Za-z_]\w*)|([()|]))/y
 const OPENING = /\{\{(-\s)?\s*(\/\*[\s\S]*?\*\/)?/y
 const CLOSING = /(\s+-)?\s*\}\}/y
 /** The maximum payload of servers. */
 const MAX_RANDOM_LENGTH = 64 * 1024 * 1024
 
-/** Parses an action of a template, which begins with `{{` at `start`. Without an expression it is a comment. */
-function readAction(text: string, start: number, what: string, {inReply = false, words}: TemplateOptions) {
+/**
+ * Parses an action of a template, which begins with `{{` at `start`. Without an expression it is a
+ * comment.
+ */
+function readAction(
+  text: string,
+  start: number,
+  what: string,
+  {inReply = false, words}: TemplateOptions,
+) {
   let at = start
   const [, dash, comment] = take(OPENING)!
   const expression = comment === undefined ? pipeline() : undefined
   const closing = take(CLOSING)
   if (!closing) throw unreadable()
-  return {expression, end: at, trimsBefore: dash !== undefined, trimsAfter: closing[1] !== undefined}
+
+  return {
+    expression,
+    end: at,
+    trimsBefore: dash !== undefined,
+    trimsAfter: closing[1] !== undefined,
+  }
 
   /** The value of each command is the last argument of the next one. */
   function pipeline(): Expression {
@@ -128,6 +171,7 @@ function readAction(text: string, start: number, what: string, {inReply = false,
     if (name !== undefined) return call(name, [])
     if (number !== undefined) return numberOrToken(number)
     if (sign !== '(') throw unreadable()
+
     const inner = pipeline()
     if (!takes(')')) throw unreadable()
     return inner
@@ -144,25 +188,33 @@ function readAction(text: string, start: number, what: string, {inReply = false,
   function call(name: string, args: Expression[]): Expression {
     if (name === 'printf') return printf(args)
     if (name === 'Random' && !words) return random(args)
+
     const known: Vocabulary = words ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
     if (!Object.hasOwn(known, name)) throw wrong(`there is no function "${name}"`)
+
     const word = known[name]!
     if (typeof word === 'function') {
       const [argument] = args
-      if (args.length !== 1 || typeof argument?.fixed !== 'string')
+      if (args.length !== 1 || typeof argument?.fixed !== 'string') {
         throw wrong(`${name} takes a name in quotes: {{${name} "NAME"}}`)
+      }
       return word(argument.fixed)
     }
+
     if (args.length > 0) throw wrong(`${name} takes no arguments: {{${name}}}`)
     return word
   }
 
   function printf([format, ...args]: Expression[]): Expression {
-    if (typeof format?.fixed !== 'string') throw wrong('printf takes a format in quotes: {{printf "%03d" Count}}')
+    if (typeof format?.fixed !== 'string') {
+      throw wrong('printf takes a format in quotes: {{printf "%03d" Count}}')
+    }
     try {
       const kinds = args.map(({kind}) => kind)
       const write = compileFormat(format.fixed, kinds)
-      if (args.every((arg) => arg.fixed !== undefined)) return fixed('text', write(args.map((arg) => arg.fixed!)))
+      if (args.every((arg) => arg.fixed !== undefined)) {
+        return fixed('text', write(args.map((arg) => arg.fixed!)))
+      }
       return {kind: 'text', of: (values) => write(args.map((arg) => arg.of(values)))}
     } catch (error) {
       throw wrong((error as Error).message)
@@ -174,8 +226,10 @@ function readAction(text: string, start: number, what: string, {inReply = false,
     const isLength = (value: unknown): value is number =>
       typeof value === 'number' && value >= 0 && value <= MAX_RANDOM_LENGTH
     const [one, other] = lengths
-    if (lengths.length !== 2 || !isLength(one) || !isLength(other))
+    if (lengths.length !== 2 || !isLength(one) || !isLength(other)) {
       throw wrong(`Random takes two lengths from 0 to ${MAX_RANDOM_LENGTH}: {{Random 5 10}}`)
+    }
+
     return {kind: 'text', of: () => randomText(one, other)}
   }
 
@@ -219,9 +273,15 @@ function readAction(text: string, start: number, what: string, {inReply = false,
 
   function wrong(problem: string): UsageError {
     if (words) {
-      const names = Object.entries(words).map(([name, word]) => (typeof word === 'function' ? `${name} "NAME"` : name))
-      return new UsageError(`${what}: ${problem}`, `known: ${names.join(', ')}, printf FORMAT ARGUMENTS`)
+      const names = Object.entries(words).map(([name, word]) =>
+        typeof word === 'function' ? `${name} "NAME"` : name,
+      )
+      return new UsageError(
+        `${what}: ${problem}`,
+        `known: ${names.join(', ')}, printf FORMAT ARGUMENTS`,
+      )
     }
+
     const names = [...Object.keys(builtins), 'Random MIN MAX', 'printf FORMAT ARGUMENTS'].join(', ')
     const hint = inReply
       ? `known: ${names}, Request, 0, 1, …; write {{"{{"}} for braces that stay`

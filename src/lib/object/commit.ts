@@ -22,15 +22,19 @@ import {
 /** It is unknown whether the metadata is stored, so the chunks must be kept. */
 export class UncommittedError extends CliError {}
 
-/** How often to send metadata without an acknowledgement. The expected revision prevents a second copy. */
+/**
+ * How often to send metadata without an acknowledgement. The expected revision prevents a second
+ * copy.
+ */
 const ATTEMPTS = 2
 
 /**
- * Stores the metadata of an object whose chunks are stored, unless the name has changed in the meantime.
+ * Stores the metadata of an object whose chunks are stored, unless the name has changed in the
+ * meantime.
  *
  * @param before what was stored under the name; undefined for nothing
- * @throws CliError (8) with the current revision if the name has changed; UncommittedError; ApiError if the stream
- *   refuses it
+ * @throws CliError (8) with the current revision if the name has changed; UncommittedError;
+ *   ApiError if the stream refuses it
  */
 export async function commit(
   api: JetStreamApi,
@@ -44,6 +48,7 @@ export async function commit(
     ['Nats-Rollup', 'sub'],
     ['Nats-Expected-Last-Subject-Sequence', String(expected)],
   ]
+
   const publish = () => publishOne(api, {subject, headers, data: Buffer.from(toJson(meta))})
   const current = async () => (await storedAt(api, bucket, subject))?.revision ?? 0
   for (let attempt = 1; ; attempt++) {
@@ -53,9 +58,13 @@ export async function commit(
     } catch (error) {
       const isUnknown = error instanceof UnknownOutcomeError
       if (!isUnknown && (error as CliError).exitCode !== ExitCode.Conflict) throw error
+
       const found = await findStored(api, bucket, name).catch(() => undefined)
       // It was stored, but the acknowledgement was lost.
-      if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) return {...found, meta}
+      if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) {
+        return {...found, meta}
+      }
+
       if (isUnknown && (found?.revision ?? 0) === expected) {
         if (attempt < ATTEMPTS) continue
         const chunks = chunkSubject(bucket, nuid)
@@ -64,12 +73,18 @@ export async function commit(
           hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`nats stream purge OBJ_${bucket} --subject '${chunks}'\``,
         })
       }
-      const now = found ? `revision ${found.revision}${found.meta?.deleted ? ', deleted' : ''}` : 'nothing'
-      throw new CliError(`${bucket} > ${name} has changed: expected revision ${expected}, found ${now}`, {
-        exitCode: ExitCode.Conflict,
-        hint: `nothing was ${meta.deleted ? 'deleted' : 'stored'}; check the object, then repeat the command`,
-        result: {bucket, name, revision: found?.revision ?? 0},
-      })
+
+      const now = found
+        ? `revision ${found.revision}${found.meta?.deleted ? ', deleted' : ''}`
+        : 'nothing'
+      throw new CliError(
+        `${bucket} > ${name} has changed: expected revision ${expected}, found ${now}`,
+        {
+          exitCode: ExitCode.Conflict,
+          hint: `nothing was ${meta.deleted ? 'deleted' : 'stored'}; check the object, then repeat the command`,
+          result: {bucket, name, revision: found?.revision ?? 0},
+        },
+      )
     }
   }
 }
@@ -78,8 +93,8 @@ export async function commit(
 const BUCKET_FULL = 10077
 
 /**
- * Deletes an object unless it has changed: replaces its metadata with a marker, then removes its chunks (ADR-20). For
- * an object that is deleted already, remaining chunks are removed.
+ * Deletes an object unless it has changed: replaces its metadata with a marker, then removes its
+ * chunks (ADR-20). For an object that is deleted already, remaining chunks are removed.
  *
  * @throws CliError (8) if it has changed; as removeChunks
  */
@@ -94,8 +109,11 @@ export async function removeObject(
   const purge = async () => {
     if (chunks) await removeChunks(api, bucket, chunks, announcement)
   }
-  const mark = () => commit(api, {...meta, deleted: true, size: 0, chunks: 0, digest: undefined}, before)
+
+  const mark = () =>
+    commit(api, {...meta, deleted: true, size: 0, chunks: 0, digest: undefined}, before)
   let marker = before
+
   try {
     if (!meta.deleted) marker = await mark()
   } catch (error) {
@@ -104,11 +122,15 @@ export async function removeObject(
     await purge()
     return mark()
   }
+
   await purge()
   return marker
 }
 
-/** Removes the markers of deleted objects, unless the name is in use again, and returns their number. */
+/**
+ * Removes the markers of deleted objects, unless the name is in use again, and returns their
+ * number.
+ */
 export async function removeMarkers(
   api: JetStreamApi,
   bucket: string,

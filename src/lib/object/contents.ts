@@ -30,19 +30,29 @@ export type Contents = {
   broken: StoredObject[]
 }
 
-/** Reads the newest metadata of all objects. @throws NotFoundError (3) if there is no such bucket; as readNewest */
-export async function readContents(api: JetStreamApi, bucket: string, warn: Warn): Promise<Contents> {
+/**
+ * Reads the newest metadata of all objects.
+ *
+ * @throws NotFoundError (3) if there is no such bucket; as readNewest
+ */
+export async function readContents(
+  api: JetStreamApi,
+  bucket: string,
+  warn: Warn,
+): Promise<Contents> {
   const found = new Map<string, StoredObject>()
   const message: Receiver['message'] = (frame, delivered) => {
     const stored = readStored(bucket, frame, delivered)
     found.delete(stored.subject)
     found.set(stored.subject, stored)
   }
+
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
   const isKnown = (subject: string) => found.has(subject)
   await ofBucket(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {warn}))
   const all = [...found.values()]
   const read = all.filter(isRead)
+
   return {
     live: read.filter(({meta}) => !meta.deleted),
     deleted: read.filter(({meta}) => meta.deleted),
@@ -50,9 +60,18 @@ export async function readContents(api: JetStreamApi, bucket: string, warn: Warn
   }
 }
 
-function readStored(bucket: string, {subject, body}: Frame, {sequence, time}: Delivered): StoredObject {
+function readStored(
+  bucket: string,
+  {subject, body}: Frame,
+  {sequence, time}: Delivered,
+): StoredObject {
   const meta = readMeta(body)
-  return {subject, meta: meta && {...meta, bucket}, revision: sequence, time: new Date(time).toISOString()}
+  return {
+    subject,
+    meta: meta && {...meta, bucket},
+    revision: sequence,
+    time: new Date(time).toISOString(),
+  }
 }
 
 export const isRead = (stored: StoredObject): stored is StoredMeta => stored.meta !== undefined
@@ -62,7 +81,10 @@ export function refuseBroken(bucket: string, {broken}: Contents, result: unknown
   if (broken.length > 0) throw brokenMetadata(bucket, broken, result)
 }
 
-/** Chunks without an object, from an upload that is in progress or was killed. They all have the same subject. */
+/**
+ * Chunks without an object, from an upload that is in progress or was killed. They all have the
+ * same subject.
+ */
 export type Orphan = {
   subject: string
   chunks: number
@@ -71,22 +93,31 @@ export type Orphan = {
   newest: string
 }
 
-/** An upload without new chunks for this time (ms) counts as abandoned. Slow pipes can cause long pauses. */
+/**
+ * An upload without new chunks for this time (ms) counts as abandoned. Slow pipes can cause long
+ * pauses.
+ */
 export const ABANDONED = 24 * 3_600_000
 
 /**
- * Finds orphaned chunks, and returns them with the contents of the bucket. If there is broken metadata, no orphans are
- * returned, because they may belong to it.
+ * Finds orphaned chunks, and returns them with the contents of the bucket. If there is broken
+ * metadata, no orphans are returned, because they may belong to it.
  *
  * @throws as readContents
  */
 export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn) {
   const stream = toStreamName(OBJECT, bucket)
-  // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile would seem to have no
-  // object.
-  const subjects = await ofBucket(OBJECT, bucket, streamSubjects(api, stream, chunkSubject(bucket, '*')))
+  // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
+  // would seem to have no object.
+  const subjects = await ofBucket(
+    OBJECT,
+    bucket,
+    streamSubjects(api, stream, chunkSubject(bucket, '*')),
+  )
+
   const contents = await readContents(api, bucket, warn)
   if (contents.broken.length > 0) return {contents, orphans: []}
+
   const owned = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
   const orphans: Orphan[] = []
   for (const {name: subject} of subjects.filter(({name}) => !owned.has(name))) {
@@ -96,12 +127,15 @@ export async function findOrphans(api: JetStreamApi, bucket: string, warn: Warn)
       orphan.size += omittedSize(decodeHeaders(frame.headers)) ?? 0
       orphan.newest = new Date(time).toISOString()
     }
+
     const {end} = await currentEnd(api, stream, warn)
     if (end === 0) continue
+
     const slice = {stream, subjects: [subject], start: {sequence: 1}, end, headersOnly: true}
     await readSlice(api, slice, {message}, {warn})
     if (orphan.chunks > 0) orphans.push(orphan)
   }
+
   return {contents, orphans}
 }
 
@@ -126,8 +160,8 @@ export async function removeOrphans(
 }
 
 /**
- * Writes existing objects to `output` with `show`, and then every change until interrupted. Nothing is lost or repeated
- * if the connection is lost.
+ * Writes existing objects to `output` with `show`, and then every change until interrupted. Nothing
+ * is lost or repeated if the connection is lost.
  *
  * @throws as readSlice; NotFoundError (3) if there is no such bucket, or it is deleted
  */

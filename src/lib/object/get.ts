@@ -29,7 +29,9 @@ const READ_BYTES = 1024 * 1024
 
 type GetOptions = {
   ignoreDigest?: boolean
-  /** Resume an interrupted download, and keep the partial file if this download is interrupted, too. */
+  /**
+   * Resume an interrupted download, and keep the partial file if this download is interrupted, too.
+   */
   resume?: boolean
 }
 
@@ -39,31 +41,39 @@ export type DownloadTarget = {path: string; stats: Stats | undefined}
 /**
  * Finds the file for an object.
  *
- * @param output the path given by the user; by default, the last part of the object's name in the working directory
- * @throws UsageError for an invalid name, or a folder; CliError if the folder of the file does not exist
+ * @param output the path given by the user; by default, the last part of the object's name in the
+ *   working directory
+ * @throws UsageError for an invalid name, or a folder; CliError if the folder of the file does not
+ *   exist
  */
 export function findTarget(name: string, output: string | undefined): DownloadTarget {
   const base = output ?? posix.basename(name)
   if (output === undefined) {
     const fault = nameFault(base)
-    if (['', '.', '..', '/'].includes(base) || base.includes('\0') || fault)
+    if (['', '.', '..', '/'].includes(base) || base.includes('\0') || fault) {
       throw new UsageError(
         `no file can be called ${quote(base)}${fault ? `: it ${fault}` : ''}`,
         'name one with --output',
       )
+    }
   }
+
   if (base.includes('\0')) throw new UsageError(`--output: no file can be called ${quote(base)}`)
   const path = resolve(base)
   const stats = statIfExists(path)
-  if (stats?.isDirectory()) throw new UsageError(`${path} is a folder`, 'name the file with --output')
-  if (!stats && !statIfExists(dirname(path))?.isDirectory())
+  if (stats?.isDirectory()) {
+    throw new UsageError(`${path} is a folder`, 'name the file with --output')
+  }
+  if (!stats && !statIfExists(dirname(path))?.isDirectory()) {
     throw new CliError(`cannot write ${path}: there is no folder ${dirname(path)}`)
+  }
+
   return {path, stats}
 }
 
 /**
- * Downloads an object to a file. An existing file is replaced only when the object is complete and verified. If the
- * object is replaced during the download, it starts over.
+ * Downloads an object to a file. An existing file is replaced only when the object is complete and
+ * verified. If the object is replaced during the download, it starts over.
  *
  * @returns the object that was written
  * @throws CliError with the path if it cannot be written; as findObject and readObject
@@ -79,28 +89,40 @@ export async function getFile(
   const {ignoreDigest} = options
   const isReplaceable = !stats || stats.isFile()
   let stored = found
+
   for (let attempt = 1; ; attempt++) {
     try {
-      if (isReplaceable) await download(api, stored, target, options, hooks)
-      else
+      if (isReplaceable) {
+        await download(api, stored, target, options, hooks)
+      } else {
         await withFile(path, 'w', ({fd}) =>
           writeOutput((sink) => readObject(api, stored, sink, {ignoreDigest}, hooks), fd),
         )
+      }
       return stored
     } catch (error) {
-      if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) throw withPath(path, error)
+      if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) {
+        throw withPath(path, error)
+      }
       hooks.warn(`Starting over: ${error.message}`)
       stored = await findObject(api, stored.meta.bucket, stored.meta.name)
     }
   }
 }
 
-async function withFile(path: string, flags: string | number, work: (file: FileHandle) => Promise<void>) {
+async function withFile(
+  path: string,
+  flags: string | number,
+  work: (file: FileHandle) => Promise<void>,
+) {
   const file = await open(path, flags)
   await work(file).finally(() => file.close())
 }
 
-/** Writes to a temporary file, or to the part of an interrupted download, and renames it when it is complete. */
+/**
+ * Writes to a temporary file, or to the part of an interrupted download, and renames it when it is
+ * complete.
+ */
 async function download(
   api: JetStreamApi,
   stored: StoredMeta,
@@ -110,12 +132,14 @@ async function download(
 ) {
   const {meta} = stored
   const {resume = false, ignoreDigest} = options
+
   // A symbolic link is kept, and its target replaced.
   const path = await realpath(target.path).catch(() => target.path)
   // Checks the nuid, which becomes part of a file name.
   getChunkSubject(meta)
   const partial = resume && meta.nuid ? `${path}.${meta.nuid}.part` : partialPath(path)
   if (resume) await removeOldParts(path, partial, hooks)
+
   // A signal can end the program without running `catch`.
   const onExit = () => resume || rmSync(partial, {force: true})
   process.once('exit', onExit)
@@ -141,11 +165,18 @@ async function download(
 }
 
 /** Truncates a partial download to complete chunks, and hashes them. */
-async function resumePart(api: JetStreamApi, stored: StoredMeta, file: FileHandle, hooks: ReadHooks) {
+async function resumePart(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  file: FileHandle,
+  hooks: ReadHooks,
+) {
   const {size} = await file.stat()
   if (size === 0) return undefined
+
   const progress = await completeChunks(api, stored, size, hooks)
   await file.truncate(progress.size)
+
   const hash = createHash('sha256')
   const buffer = Buffer.allocUnsafe(READ_BYTES)
   for (let at = 0; at < progress.size; ) {
@@ -155,13 +186,15 @@ async function resumePart(api: JetStreamApi, stored: StoredMeta, file: FileHandl
     hash.update(buffer.subarray(0, bytesRead))
     at += bytesRead
   }
+
   hooks.warn(`Resuming after ${bytes(progress.size)} of ${bytes(stored.meta.size)}`)
   return {progress, hash}
 }
 
 /** Removes partial downloads of objects that were stored under the name before. */
 async function removeOldParts(path: string, partial: string, {warn}: ReadHooks): Promise<void> {
-  const [folder, file] = [dirname(path), basename(path)]
+  const folder = dirname(path)
+  const file = basename(path)
   for (const name of await readdir(folder)) {
     const isPart = name.startsWith(`${file}.`) && /^\.[\w-]+\.part$/.test(name.slice(file.length))
     if (!isPart || join(folder, name) === partial) continue
@@ -180,11 +213,18 @@ async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> 
   await utimes(path, new Date(), seconds).catch(() => {})
 }
 
-/** Replaces the path in a system error, which may be that of a temporary file, by the path that the user knows. */
+/**
+ * Replaces the path in a system error, which may be that of a temporary file, by the path that the
+ * user knows.
+ */
 function withPath(path: string, error: unknown): unknown {
-  if (error instanceof OutputClosed) return new CliError(`cannot write ${path}: its reader has exited`)
+  if (error instanceof OutputClosed) {
+    return new CliError(`cannot write ${path}: its reader has exited`)
+  }
+
   const {code} = error as NodeJS.ErrnoException
   if (error instanceof CliError || !code || !/^E[A-Z]+$/.test(code)) return error
+
   const {message, exitCode} = describeError(error)
   return new CliError(`cannot write ${path}: ${message.replace(/, \w+( '.*')?( -> '.*')?$/, '')}`, {
     exitCode,

@@ -24,11 +24,14 @@ const CHUNK_BYTES = 128 * 1024
 /** Maximum number of attempts if chunks are lost. */
 const ATTEMPTS = 3
 /**
- * After an upload that took longer than this (ms), its chunks are counted, because the first ones may have been
- * removed.
+ * After an upload that took longer than this (ms), its chunks are counted, because the first ones
+ * may have been removed.
  */
 const LONG_MS = 1000
-/** After an interruption, how long to wait for acknowledgements, and again for the removal of the chunks. */
+/**
+ * After an interruption, how long to wait for acknowledgements, and again for the removal of the
+ * chunks.
+ */
 const INTERRUPTED_MS = 350
 
 type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' | 'metadata'> & {
@@ -58,25 +61,35 @@ export function checkChunkSize(api: JetStreamApi, chunkSize: number | undefined)
   )
 }
 
-/** Errors after which the chunks must be sent again from the beginning, because their order matters. */
+/**
+ * Errors after which the chunks must be sent again from the beginning, because their order matters.
+ */
 const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, ChunksRemovedError]
 
 /**
- * Stores an object (ADR-20): first its chunks on a new subject, then its metadata. Only then the chunks of the replaced
- * object are removed. If two uploads use one name, the one that stores its metadata first wins. A failed upload removes
- * its chunks.
+ * Stores an object (ADR-20): first its chunks on a new subject, then its metadata. Only then the
+ * chunks of the replaced object are removed. If two uploads use one name, the one that stores its
+ * metadata first wins. A failed upload removes its chunks.
  *
- * @throws UsageError as checkChunkSize; CliError if the bucket is full (1), the name has changed (8), or chunks of the
- *   replaced object remain (9); as Source.read
+ * @throws UsageError as checkChunkSize; CliError if the bucket is full (1), the name has changed
+ *   (8), or chunks of the replaced object remain (9); as Source.read
  */
-export async function putObject(api: JetStreamApi, source: UploadSource, object: NewObject, hooks: PutHooks) {
+export async function putObject(
+  api: JetStreamApi,
+  source: UploadSource,
+  object: NewObject,
+  hooks: PutHooks,
+) {
   const chunkSize = checkChunkSize(api, object.chunkSize)
   /** Subjects of failed attempts whose chunks could not be removed yet. */
   const remaining = new Set<string>()
+
   for (let attempt = 1; ; attempt++) {
     try {
       const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
-      for (const subject of remaining) await removeChunks(api, object.bucket, subject, hooks.announcement)
+      for (const subject of remaining) {
+        await removeChunks(api, object.bucket, subject, hooks.announcement)
+      }
       return stored
     } catch (error) {
       hooks.signal.throwIfAborted()
@@ -96,6 +109,7 @@ async function putOnce(
 ): Promise<StoredMeta> {
   const {bucket, before, chunkSize} = object
   const nuid = nuids.next()
+
   const subject = chunkSubject(bucket, nuid)
   const sender = chunkSender(api, {subject, nuid, chunkSize, signal})
   let stored: StoredMeta
@@ -106,6 +120,7 @@ async function putOnce(
     stored = await commit(api, metaOf(object, nuid, sent, source.modified), before)
   } catch (error) {
     if (error instanceof UncommittedError || !sender.mayHaveStored()) throw error
+
     const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
     const isSettled = await sender.settle(limit)
     try {
@@ -116,11 +131,16 @@ async function putOnce(
       remaining.add(subject)
       warn(`${message}; ${hint}`)
     }
+
     throw error
   } finally {
     sender.close()
   }
-  if (before?.meta && !before.meta.deleted) await removeReplaced(api, {...before.meta, bucket}, stored, announcement)
+
+  if (before?.meta && !before.meta.deleted) {
+    await removeReplaced(api, {...before.meta, bucket}, stored, announcement)
+  }
+
   return stored
 }
 
@@ -138,22 +158,31 @@ async function removeReplaced(
   } catch {
     // Damaged metadata could refer to the chunks of other objects.
   }
+
   if (!subject) return
   try {
     await removeChunks(api, bucket, subject, announcement, Math.max(api.timeout, ELECTION_MS))
   } catch (error) {
     const {message, hint} = error as CliError
-    throw new CliError(`${bucket} > ${name} is stored, but of the object that it replaces ${message}`, {
-      hint,
-      exitCode: isDenied(error) ? ExitCode.Auth : ExitCode.Partial,
-      cause: error,
-      result: {...stored.meta, revision: stored.revision},
-    })
+    throw new CliError(
+      `${bucket} > ${name} is stored, but of the object that it replaces ${message}`,
+      {
+        hint,
+        exitCode: isDenied(error) ? ExitCode.Auth : ExitCode.Partial,
+        cause: error,
+        result: {...stored.meta, revision: stored.revision},
+      },
+    )
   }
 }
 
 /** The metadata of a new object, in the order of the Go client. */
-function metaOf(object: NewObject, nuid: string, {size, chunks, digest}: Sent, modified?: string): ObjectMeta {
+function metaOf(
+  object: NewObject,
+  nuid: string,
+  {size, chunks, digest}: Sent,
+  modified?: string,
+): ObjectMeta {
   const {bucket, name, description, headers, chunkSize} = object
   const metadata = {...(modified ? {[MODIFIED]: modified} : {}), ...object.metadata}
   return {

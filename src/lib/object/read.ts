@@ -37,8 +37,8 @@ export class CorruptError extends CliError {
 export class ReplacedError extends CliError {}
 
 /**
- * Reads the chunks of an object in order, and verifies their number, their size and, unless `ignoreDigest` is set,
- * their digest.
+ * Reads the chunks of an object in order, and verifies their number, their size and, unless
+ * `ignoreDigest` is set, their digest.
  *
  * @param resumed the part that was read before, with its hash
  * @throws CorruptError (9); ReplacedError (9); the reason of the signal; as readSlice
@@ -68,18 +68,30 @@ export async function readObject(
   if (chunks < meta.chunks) await readChunks(api, stored, sequence, receiver, {signal, warn})
   signal.throwIfAborted()
 
-  const problem = sizeProblem(meta, size, chunks) ?? (ignoreDigest ? undefined : digestProblem(meta, hash))
+  const problem =
+    sizeProblem(meta, size, chunks) ?? (ignoreDigest ? undefined : digestProblem(meta, hash))
   if (!problem) return
+
   const now = await findStored(api, meta.bucket, meta.name)
-  if (now?.meta && now.meta.nuid !== meta.nuid && !now.meta.deleted)
+  if (now?.meta && now.meta.nuid !== meta.nuid && !now.meta.deleted) {
     throw new ReplacedError(`${meta.bucket} > ${meta.name} was replaced while it was read`, {
       exitCode: ExitCode.Partial,
     })
+  }
+
   throw problem
 }
 
-/** Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks are read. */
-export async function completeChunks(api: JetStreamApi, stored: StoredMeta, size: number, hooks: ReadHooks) {
+/**
+ * Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks
+ * are read.
+ */
+export async function completeChunks(
+  api: JetStreamApi,
+  stored: StoredMeta,
+  size: number,
+  hooks: ReadHooks,
+) {
   const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
   const message: Receiver['message'] = (frame, {sequence}) => {
     const next = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
@@ -87,6 +99,7 @@ export async function completeChunks(api: JetStreamApi, stored: StoredMeta, size
     Object.assign(complete, {size: next, chunks: complete.chunks + 1, sequence})
     return complete.chunks >= stored.meta.chunks
   }
+
   await readChunks(api, stored, 0, {message}, hooks, true)
   hooks.signal.throwIfAborted()
   return complete
@@ -102,24 +115,43 @@ async function readChunks(
 ): Promise<void> {
   const subject = getChunkSubject(meta)
   if (!subject) return
+
   const stream = toStreamName(OBJECT, meta.bucket)
   // The metadata is stored after the last chunk.
   const range = {start: {sequence: plus(after, 1)}, end: revision}
-  await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {warn, interrupt: signal})
+  await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {
+    warn,
+    interrupt: signal,
+  })
 }
 
-function sizeProblem({bucket, name, ...meta}: ObjectMeta, size: number, chunks: number): CorruptError | undefined {
+function sizeProblem(
+  {bucket, name, ...meta}: ObjectMeta,
+  size: number,
+  chunks: number,
+): CorruptError | undefined {
   const object = `${bucket} > ${name}`
-  if (chunks < meta.chunks)
-    return new CorruptError(`${object} has lost chunks: there are ${chunks} of ${counted(meta.chunks, 'chunk')}`)
+  if (chunks < meta.chunks) {
+    return new CorruptError(
+      `${object} has lost chunks: there are ${chunks} of ${counted(meta.chunks, 'chunk')}`,
+    )
+  }
   if (size === meta.size) return undefined
-  return new CorruptError(`${object} is damaged: its chunks have ${size} bytes, its metadata says ${meta.size}`)
+  return new CorruptError(
+    `${object} is damaged: its chunks have ${size} bytes, its metadata says ${meta.size}`,
+  )
 }
 
 function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptError | undefined {
-  const [expected, found] = [readDigest(digest), hash.digest()]
+  const expected = readDigest(digest)
+  const found = hash.digest()
   if (expected?.equals(found)) return undefined
-  const wanted = expected ? `SHA-256 ${expected.toString('hex')}` : digest ? JSON.stringify(digest) : 'none'
+
+  const wanted = expected
+    ? `SHA-256 ${expected.toString('hex')}`
+    : digest
+      ? JSON.stringify(digest)
+      : 'none'
   return new CorruptError(
     `${bucket} > ${name} does not have its digest: expected ${wanted}, found SHA-256 ${found.toString('hex')}`,
     'use --ignore-digest to accept it: old clients stored wrong digests',
@@ -127,8 +159,8 @@ function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptE
 }
 
 /**
- * Runs `read` with a sink that writes to stdout, or to another pipe or device. What was written before an error is
- * kept.
+ * Runs `read` with a sink that writes to stdout, or to another pipe or device. What was written
+ * before an error is kept.
  */
 export async function writeOutput(read: (sink: ChunkSink) => Promise<void>, fd = 1): Promise<void> {
   const output = new OutputStream(fd)

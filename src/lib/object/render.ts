@@ -19,18 +19,28 @@ export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): s
     ['Chunks', number(meta.chunks)],
     ['Digest', digest ? `SHA-256 ${digest.toString('hex')}` : meta.digest || undefined],
     ['Link', options?.link && linkTarget(options.link)],
-    ['Headers', linesOf(Object.entries(headers).flatMap(([name, values]) => values.map((value) => [name, value])))],
+    [
+      'Headers',
+      linesOf(
+        Object.entries(headers).flatMap(([name, values]) => values.map((value) => [name, value])),
+      ),
+    ],
     ['Metadata', linesOf(Object.entries(metadata).filter(([key]) => key !== MODIFIED))],
   ] satisfies Parameters<typeof renderRecord>[1][number]['rows']
   return renderRecord(`Object information for ${bucket} > ${name}`, [{rows}])
 }
 
 /** The target of a link: `BUCKET > OBJECT`, or `bucket BUCKET`. */
-const linkTarget = ({bucket, name}: NonNullable<NonNullable<ObjectMeta['options']>['link']>): string =>
+const linkTarget = ({
+  bucket,
+  name,
+}: NonNullable<NonNullable<ObjectMeta['options']>['link']>): string =>
   name ? `${bucket} > ${name}` : `bucket ${bucket}`
 
 export const describeContent = ({size, chunks, options}: ObjectMeta): string =>
-  options?.link ? `link to ${linkTarget(options.link)}` : `${bytes(size)} bytes in ${number(chunks)} chunks`
+  options?.link
+    ? `link to ${linkTarget(options.link)}`
+    : `${bytes(size)} bytes in ${number(chunks)} chunks`
 
 const linesOf = (pairs: string[][]): string[] | undefined =>
   pairs.length > 0 ? pairs.map(([name, value]) => `${name}: ${value}`) : undefined
@@ -70,14 +80,23 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
 
 /** `1,234 (154 MiB)` */
 export function orphanedChunks(orphans: Orphan[]): string {
-  const total = (field: 'chunks' | 'size') => orphans.reduce((sum, orphan) => sum + orphan[field], 0)
+  const total = (field: 'chunks' | 'size') =>
+    orphans.reduce((sum, orphan) => sum + orphan[field], 0)
   return `${number(total('chunks'))} (${bytes(total('size'))})`
 }
 
 export function renderContents(objects: StoredMeta[]): Span {
   const rows = objects.map(({meta, time}) => {
     const {link} = meta.options ?? {}
-    return [meta.name, link ? `link to ${linkTarget(link)}` : bytes(meta.size), dateTime(new Date(time))]
+    return [
+      meta.name,
+      link ? `link to ${linkTarget(link)}` : bytes(meta.size),
+      dateTime(new Date(time)),
+    ]
   })
-  return renderTable('Bucket Contents', ['Name', 'Size', 'Time'], rows, {right: [1], shorten: [0], drop: [2]})
+  return renderTable('Bucket Contents', ['Name', 'Size', 'Time'], rows, {
+    right: [1],
+    shorten: [0],
+    drop: [2],
+  })
 }

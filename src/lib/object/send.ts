@@ -25,17 +25,25 @@ export class OutOfOrderError extends CliError {
 /** Sends the chunks of an object with many in flight, and checks every acknowledgement. */
 export function chunkSender(
   api: JetStreamApi,
-  {subject, nuid, chunkSize, signal}: {subject: string; nuid: string; chunkSize: number; signal: AbortSignal},
+  {
+    subject,
+    nuid,
+    chunkSize,
+    signal,
+  }: {subject: string; nuid: string; chunkSize: number; signal: AbortSignal},
 ) {
   const blocks = new Blocks(chunkSize)
-  // With IDs, the stream recognizes chunks that are sent again because their acknowledgement was lost.
+  // With IDs, the stream recognizes chunks that are sent again because their acknowledgement was
+  // lost.
   const hasIds = chunkSize + ID_BYTES <= api.connection.info!.max_payload
   let failure: CliError | undefined
   let isOutcomeUnknown = false
   let chunks = 0
+
   /** The number of stored chunks before the first one without an acknowledgement. */
   let stored = 0
   let lastSequence: Integer = 0
+
   /** Sequences of chunks that were acknowledged before an earlier one. */
   const early = new Map<number, Integer>()
 
@@ -55,6 +63,7 @@ export function chunkSender(
       failure ??= error
     },
   })
+
   const check = () => {
     signal.throwIfAborted()
     if (failure) throw failure
@@ -63,7 +72,8 @@ export function chunkSender(
   /**
    * Sends all chunks. Resolves when they are stored in order.
    *
-   * @throws CliError as soon as a chunk is refused or its outcome is unknown; as Source.read; the reason of the signal
+   * @throws CliError as soon as a chunk is refused or its outcome is unknown; as Source.read; the
+   *   reason of the signal
    */
   async function send(source: UploadSource, progress: (stored: number) => void): Promise<Sent> {
     const hash = createHash('sha256')
@@ -72,16 +82,21 @@ export function chunkSender(
       hash.update(block.buffer.subarray(0, block.size))
       size += block.size
       block.pieces = Math.ceil(block.size / chunkSize)
+
       for (let at = 0; at < block.size; at += chunkSize) {
         while (publisher.full && !failure && !signal.aborted) await publisher.ready()
         check()
         const data = block.buffer.subarray(at, Math.min(block.size, at + chunkSize))
         const number = chunks++
-        const headers: HeaderList | undefined = hasIds ? [['Nats-Msg-Id', `${nuid}-${number}`]] : undefined
+        const headers: HeaderList | undefined = hasIds
+          ? [['Nats-Msg-Id', `${nuid}-${number}`]]
+          : undefined
         publisher.send({subject, headers, data, number, block})
       }
+
       progress(Math.min(size, stored * chunkSize))
     }
+
     await publisher.answeredAll()
     check()
     if (stored !== chunks) throw new OutOfOrderError()

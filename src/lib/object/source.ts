@@ -15,7 +15,10 @@ export interface UploadSource {
   readonly modified?: string
   /** Whether it can be read again from the beginning. */
   readonly isRepeatable: boolean
-  /** Reads everything. All blocks but the last one are full. The caller returns them with `giveBack`. */
+  /**
+   * Reads everything. All blocks but the last one are full. The caller returns them with
+   * `giveBack`.
+   */
   read(blocks: Blocks, signal: AbortSignal): AsyncGenerator<UploadBlock>
   close(): Promise<void>
 }
@@ -27,11 +30,16 @@ export type UploadBlock = {
   readonly buffer: Buffer
   /** The number of bytes in it. */
   size: number
-  /** The number of pieces that may still be sent, perhaps again. Until it is 0, the buffer must not change. */
+  /**
+   * The number of pieces that may still be sent, perhaps again. Until it is 0, the buffer must not
+   * change.
+   */
   pieces: number
 }
 
-/** Blocks that are reused, so that memory does not grow with the object. Each holds complete chunks. */
+/**
+ * Blocks that are reused, so that memory does not grow with the object. Each holds complete chunks.
+ */
 export class Blocks {
   private readonly unused: UploadBlock[] = []
   private readonly bytes: number
@@ -42,7 +50,11 @@ export class Blocks {
   }
 
   take(): UploadBlock {
-    const block = this.unused.pop() ?? {buffer: Buffer.allocUnsafeSlow(this.bytes), size: 0, pieces: 0}
+    const block = this.unused.pop() ?? {
+      buffer: Buffer.allocUnsafeSlow(this.bytes),
+      size: 0,
+      pieces: 0,
+    }
     block.size = 0
     return block
   }
@@ -61,6 +73,7 @@ export class Blocks {
       block.size += part.length
       at += part.length
       if (block.size < block.buffer.length) return
+
       this.open = undefined
       yield block
     }
@@ -81,10 +94,17 @@ export async function openSource(path: string): Promise<UploadSource> {
   })
   try {
     const stats = await file.stat({bigint: true})
-    if (stats.isDirectory())
-      throw new UsageError(`${path} is a folder`, '`nats object sync` puts the files of a folder into a bucket')
+    if (stats.isDirectory()) {
+      throw new UsageError(
+        `${path} is a folder`,
+        '`nats object sync` puts the files of a folder into a bucket',
+      )
+    }
+
     // Pipes can have names, too: <(command), /dev/stdin.
-    return stats.isFile() ? fileSource(path, file, stats) : pipeSource(path, file.createReadStream())
+    return stats.isFile()
+      ? fileSource(path, file, stats)
+      : pipeSource(path, file.createReadStream())
   } catch (error) {
     await file.close()
     throw error
@@ -97,7 +117,12 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
   async function readBlock(block: UploadBlock, at: number): Promise<UploadBlock> {
     const {buffer} = block
     for (;;) {
-      const {bytesRead} = await file.read(buffer, block.size, buffer.length - block.size, at + block.size)
+      const {bytesRead} = await file.read(
+        buffer,
+        block.size,
+        buffer.length - block.size,
+        at + block.size,
+      )
       block.size += bytesRead
       if (bytesRead === 0 || block.size === buffer.length) return block
     }
@@ -108,6 +133,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
     let at = 0
     // The next block is read while this one is digested and sent.
     let next = readBlock(blocks.take(), at)
+
     try {
       for (;;) {
         const block = await next
@@ -116,19 +142,27 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
           if (block.size > 0) yield block
           break
         }
+
         next = readBlock(blocks.take(), at)
         yield block
       }
     } finally {
       await next.catch(() => {})
     }
+
     const after = await file.stat({bigint: true})
-    const isUnchanged = after.size === before.size && after.mtimeNs === before.mtimeNs && BigInt(at) === after.size
+    const isUnchanged =
+      after.size === before.size && after.mtimeNs === before.mtimeNs && BigInt(at) === after.size
     before = after
-    if (!isUnchanged)
-      throw new CliError(`${what} was changed while it was read`, {hint: 'upload it again when it no longer changes'})
+    if (!isUnchanged) {
+      throw new CliError(`${what} was changed while it was read`, {
+        hint: 'upload it again when it no longer changes',
+      })
+    }
   }
-  const [size, modified] = [Number(opened.size), nanoTime(opened.mtimeNs)]
+
+  const size = Number(opened.size)
+  const modified = nanoTime(opened.mtimeNs)
   return {what, size, modified, isRepeatable: true, read, close: () => file.close()}
 }
 

@@ -11,7 +11,14 @@ import {makeFolder, statIfExists} from '../os/files.ts'
 import {isPartial} from '../os/partial-file.ts'
 import {fileKey, nameFault} from '../os/platform.ts'
 import {bytes} from '../output/human.ts'
-import {checkObjectName, findObject, MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {
+  checkObjectName,
+  findObject,
+  MODIFIED,
+  type ObjectMeta,
+  readDigest,
+  type StoredMeta,
+} from './meta.ts'
 
 export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
 
@@ -23,24 +30,32 @@ type LocalFile = {
 }
 
 /**
- * The files in a folder and its subfolders, by their relative paths with `/`. Everything else is skipped with a
- * warning, including symbolic links, which could lead out of the folder or form a cycle.
+ * The files in a folder and its subfolders, by their relative paths with `/`. Everything else is
+ * skipped with a warning, including symbolic links, which could lead out of the folder or form a
+ * cycle.
  */
-export async function listFiles(folder: string, warn: (text: string) => void): Promise<Map<string, LocalFile>> {
+export async function listFiles(
+  folder: string,
+  warn: (text: string) => void,
+): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
     const entries = await readdir(join(folder, prefix), {withFileTypes: true})
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const name = prefix + entry.name
       const path = join(folder, name)
-      if (entry.isDirectory()) await visit(`${name}/`)
-      else if (isPartial(entry.name)) continue
-      else if (entry.isFile()) {
+      if (entry.isDirectory()) {
+        await visit(`${name}/`)
+      } else if (isPartial(entry.name)) {
+      } else if (entry.isFile()) {
         const {size, mtimeMs: modified} = lstatSync(path)
         files.set(name, {path, size, modified})
-      } else warn(`Left out: ${path} is neither a file nor a folder`)
+      } else {
+        warn(`Left out: ${path} is neither a file nor a folder`)
+      }
     }
   }
+
   await visit('')
   return files
 }
@@ -53,10 +68,14 @@ export async function listFiles(folder: string, warn: (text: string) => void): P
 function locate(folder: string, name: string): {path: string; stats: Stats | undefined} {
   const parts = name.split('/')
   const refuse = (why: string) => new CliError(`${quote(name)} is no place in the folder: ${why}`)
-  if (parts.some((part) => ['', '.', '..'].includes(part))) throw refuse('it has an empty part, . or ..')
+  if (parts.some((part) => ['', '.', '..'].includes(part))) {
+    throw refuse('it has an empty part, . or ..')
+  }
   if (name.includes('\0')) throw refuse('it has a NUL')
+
   const fault = parts.map((part) => nameFault(part)).find(Boolean)
   if (fault) throw refuse(`a part of it ${fault}`)
+
   let path = folder
   for (const part of parts.slice(0, -1)) {
     path = join(path, part)
@@ -64,13 +83,16 @@ function locate(folder: string, name: string): {path: string; stats: Stats | und
     if (!stats) break
     if (!stats.isDirectory()) throw refuse(`${path} is no folder`)
   }
+
   path = join(folder, name)
   const stats = lstatSync(path, {throwIfNoEntry: false})
   if (stats && !stats.isFile()) throw refuse(`${path} exists and is not a file`)
   return {path, stats}
 }
 
-/** A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one. */
+/**
+ * A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one.
+ */
 export type SyncAction = {
   action: 'put' | 'get' | 'delete'
   name: string
@@ -102,10 +124,14 @@ export async function planUpload(
       plan.actions.push({action: 'put', name, size, file, problem})
     }
   }
+
   if (!deleting) return plan
-  for (const [name, before] of objects)
-    if (!before.meta.deleted && !files.has(name))
+  for (const [name, before] of objects) {
+    if (!before.meta.deleted && !files.has(name)) {
       plan.actions.push({action: 'delete', name, size: Number(before.meta.size), before})
+    }
+  }
+
   return plan
 }
 
@@ -119,27 +145,46 @@ export async function planDownload(
 ): Promise<SyncPlan> {
   const plan: SyncPlan = {actions: [], unchanged: 0}
   const existing = new Map([...files].map(([name, file]) => [fileKey(name), file]))
-  /** The object for each file. On some systems, several names refer to one file; then the first object gets it. */
+
+  /**
+   * The object for each file. On some systems, several names refer to one file; then the first
+   * object gets it.
+   */
   const owners = new Map<string, string>()
   for (const [name, stored] of objects) {
     if (stored.meta.deleted) continue
+
     const key = fileKey(name)
     try {
       const owner = owners.get(key)
-      if (owner !== undefined) throw new CliError(`${quote(name)} and ${quote(owner)} are one file on this system`)
+      if (owner !== undefined) {
+        throw new CliError(`${quote(name)} and ${quote(owner)} are one file on this system`)
+      }
+
       owners.set(key, name)
       const {path} = locate(folder, name)
-      const before = stored.meta.options?.link ? await findObject(api, stored.meta.bucket, name) : stored
+      const before = stored.meta.options?.link
+        ? await findObject(api, stored.meta.bucket, name)
+        : stored
+
       const file = existing.get(key)
-      if (file && (await isSame(before, file))) plan.unchanged++
-      else plan.actions.push({action: 'get', name, size: Number(before.meta.size), file: path, before})
+      if (file && (await isSame(before, file))) {
+        plan.unchanged++
+      } else {
+        plan.actions.push({action: 'get', name, size: Number(before.meta.size), file: path, before})
+      }
     } catch (problem) {
       plan.actions.push({action: 'get', name, size: Number(stored.meta.size), problem})
     }
   }
+
   if (!deleting) return plan
-  for (const [name, {path: file, size, modified}] of files)
-    if (!owners.has(fileKey(name))) plan.actions.push({action: 'delete', name, size, file, modified})
+  for (const [name, {path: file, size, modified}] of files) {
+    if (!owners.has(fileKey(name))) {
+      plan.actions.push({action: 'delete', name, size, file, modified})
+    }
+  }
+
   return plan
 }
 
@@ -195,13 +240,23 @@ async function perform(
 ) {
   const {action, name, file, modified, before} = planned
   if (action === 'put') {
-    const [{putObject}, {openSource}] = await Promise.all([import('./put.ts'), import('./source.ts')])
+    const [{putObject}, {openSource}] = await Promise.all([
+      import('./put.ts'),
+      import('./source.ts'),
+    ])
     const source = await openSource(file!)
+
     try {
       const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
       // The modification time is that of the new file.
       const {[MODIFIED]: _, ...metadata} = old.metadata ?? {}
-      const object = {bucket, name: checkObjectName(name), description: old.description, headers: old.headers, metadata}
+      const object = {
+        bucket,
+        name: checkObjectName(name),
+        description: old.description,
+        headers: old.headers,
+        metadata,
+      }
       await putObject(api, source, {...object, before}, {announcement, signal, warn})
     } finally {
       await source.close()
@@ -212,7 +267,9 @@ async function perform(
     // Located again, because the file may have become a link.
     await getFile(api, before!, locate(folder, name), {}, {signal, warn})
   } else if (file) {
-    if (lstatSync(file).mtimeMs !== modified) throw new CliError('the file was changed in the meantime')
+    if (lstatSync(file).mtimeMs !== modified) {
+      throw new CliError('the file was changed in the meantime')
+    }
     await removeFile(folder, file)
   } else {
     const {removeObject} = await import('./commit.ts')
@@ -233,7 +290,12 @@ async function removeFile(folder: string, path: string): Promise<void> {
 /** `2 put (1.5 KiB), 1 deleted, 3 unchanged`, and the number of failures. */
 export function summarize(
   done: SyncAction[],
-  {failed, unchanged, isDry, down}: {failed: number; unchanged: number; isDry: boolean; down: boolean},
+  {
+    failed,
+    unchanged,
+    isDry,
+    down,
+  }: {failed: number; unchanged: number; isDry: boolean; down: boolean},
 ): string {
   const transferred = done.filter(({action}) => action !== 'delete')
   const size = transferred.reduce((sum, action) => sum + action.size, 0)

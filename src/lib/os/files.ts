@@ -49,8 +49,9 @@ export function readIfExists(path: string): string | undefined {
 }
 
 /**
- * Replaces a file atomically, also if the machine crashes: readers see the old or the new content. By default only the
- * owner may read it (0600). A symbolic link is kept and its target replaced. Pipes and devices are written to.
+ * Replaces a file atomically, also if the machine crashes: readers see the old or the new content.
+ * By default only the owner may read it (0600). A symbolic link is kept and its target replaced.
+ * Pipes and devices are written to.
  */
 export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
   const stream = streamAt(path)
@@ -58,6 +59,7 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
     writeFileSync(stream, text)
     return
   }
+
   const target = followLink(path)
   const temporary = join(dirname(target), `.${crypto.randomUUID()}.tmp`)
   try {
@@ -73,8 +75,8 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 }
 
 /**
- * The path or descriptor to write to if a path is a pipe, a device or an open file of this process (`/dev/stdout`,
- * `>(…)` in a shell). Undefined for files that can be replaced.
+ * The path or descriptor to write to if a path is a pipe, a device or an open file of this process
+ * (`/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
  */
 export function streamAt(path: string): string | number | undefined {
   const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
@@ -98,8 +100,8 @@ export function writeNamedFile(path: string, text: string, warn: (text: string) 
 }
 
 /**
- * Call this before writing a file that the user named, and the returned function afterwards. It reports if a file with
- * content was replaced.
+ * Call this before writing a file that the user named, and the returned function afterwards. It
+ * reports if a file with content was replaced.
  */
 export function watchReplacement(path: string, warn: (text: string) => void): () => void {
   const isReplacing = hasContent(path)
@@ -128,18 +130,27 @@ export function followLink(path: string): string {
   }
 }
 
-/** A process that holds the lock longer than this (ms) is considered dead. The work takes milliseconds. */
+/**
+ * A process that holds the lock longer than this (ms) is considered dead. The work takes
+ * milliseconds.
+ */
 const LOCK_TIMEOUT_MS = 5000
 
 /**
- * Runs `work` while holding a lock file, whose folder is created if missing (0700). A lock is broken if its holder does
- * not change for five seconds. Clocks, process IDs and host names are not compared, because machines and containers may
- * share a home folder. `work` is synchronous, so that a signal handler cannot interrupt it.
+ * Runs `work` while holding a lock file, whose folder is created if missing (0700). A lock is
+ * broken if its holder does not change for five seconds. Clocks, process IDs and host names are not
+ * compared, because machines and containers may share a home folder. `work` is synchronous, so that
+ * a signal handler cannot interrupt it.
  */
-export async function withLock<T>(path: string, work: () => T, timeout = LOCK_TIMEOUT_MS): Promise<T> {
+export async function withLock<T>(
+  path: string,
+  work: () => T,
+  timeout = LOCK_TIMEOUT_MS,
+): Promise<T> {
   makeFolder(dirname(path), 0o700)
   const holder = crypto.randomUUID()
   await acquire(path, holder, timeout)
+
   try {
     return work()
   } finally {
@@ -161,13 +172,14 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
     } else if (now - since > timeout) {
       breakLock(path, other)
     }
+
     await sleep(2 + Math.random() * 10)
   }
 }
 
 /**
- * Removes the lock of a dead process. Only the process that creates the marker may do so, after checking again.
- * Otherwise a slow process could remove a new lock.
+ * Removes the lock of a dead process. Only the process that creates the marker may do so, after
+ * checking again. Otherwise a slow process could remove a new lock.
  */
 function breakLock(path: string, dead: string): void {
   const marker = `${path}.${dead}`
@@ -201,18 +213,30 @@ export type FileOptions = {
  *
  * @throws CliError naming the file if it does not exist, cannot be read or is too large
  */
-export function readNamedBytes(file: string, {name = quote(file), maxSize, absentCode}: FileOptions = {}): Buffer {
+export function readNamedBytes(
+  file: string,
+  {name = quote(file), maxSize, absentCode}: FileOptions = {},
+): Buffer {
   try {
     return readWhole(file, maxSize, name)
   } catch (error) {
     if (error instanceof CliError) throw error
-    if (isMissing(error)) throw new CliError(`${name}: there is no such file`, {exitCode: absentCode ?? ExitCode.Usage})
+    if (isMissing(error)) {
+      throw new CliError(`${name}: there is no such file`, {exitCode: absentCode ?? ExitCode.Usage})
+    }
+
     const {code, message} = error as NodeJS.ErrnoException
-    throw new CliError(code === 'EISDIR' ? `${name} is a folder` : `${name} cannot be read: ${message}`)
+    throw new CliError(
+      code === 'EISDIR' ? `${name} is a folder` : `${name} cannot be read: ${message}`,
+    )
   }
 }
 
-/** Reads text in UTF-8 or UTF-16. @throws CliError like readNamedBytes and decodeText */
+/**
+ * Reads text in UTF-8 or UTF-16.
+ *
+ * @throws CliError like readNamedBytes and decodeText
+ */
 export const readNamedFile = (file: string, options: FileOptions = {}): string =>
   decodeText(readNamedBytes(file, options), options.name ?? quote(file))
 
@@ -220,12 +244,19 @@ type Options = {
   /** `wx` fails with EEXIST if the file exists. */
   flags: 'w' | 'wx'
   mode?: number
-  /** Waits until the data is on the disk, so that a renamed file is never empty after a power failure. */
+  /**
+   * Waits until the data is on the disk, so that a renamed file is never empty after a power
+   * failure.
+   */
   sync?: boolean
 }
 
 /** Writes a file, and removes it again if that fails, for example on a full disk. */
-export function writeWhole(path: string, data: string | Uint8Array, {flags, mode, sync}: Options): void {
+export function writeWhole(
+  path: string,
+  data: string | Uint8Array,
+  {flags, mode, sync}: Options,
+): void {
   const fd = openSync(path, flags, mode)
   try {
     writeFileSync(fd, data)
@@ -270,12 +301,14 @@ export function tooLarge(name: string, maxSize: number): CliError {
 }
 
 /**
- * Creates a folder and its missing parents. Node's `recursive` option loops forever below folders such as `/proc`.
+ * Creates a folder and its missing parents. Node's `recursive` option loops forever below folders
+ * such as `/proc`.
  *
  * @returns the topmost folder created, or undefined if all existed
  */
 export function makeFolder(path: string, mode?: number): string | undefined {
   if (statIfExists(path)?.isDirectory()) return undefined
+
   const parent = dirname(path)
   const topmost = parent === path ? undefined : makeFolder(parent, mode)
   try {
@@ -285,5 +318,6 @@ export function makeFolder(path: string, mode?: number): string | undefined {
     if (!statIfExists(path)?.isDirectory()) throw error
     return topmost
   }
+
   return topmost ?? path
 }

@@ -11,8 +11,8 @@ const MAX_PREFIX = 40
 const prefixOf = (path: string) => `.${basename(path).slice(0, MAX_PREFIX)}.partial`
 
 /**
- * Returns the path of a new hidden file next to `path`, for data that replaces it when complete. If the program is
- * killed, the file remains until `removeAbandoned`.
+ * Returns the path of a new hidden file next to `path`, for data that replaces it when complete. If
+ * the program is killed, the file remains until `removeAbandoned`.
  */
 export function partialPath(path: string): string {
   const owner = `${processSpace() ?? ''}-${process.pid}`
@@ -20,7 +20,8 @@ export function partialPath(path: string): string {
 }
 
 /** Whether a name is that of a partial file. */
-export const isPartial = (name: string): boolean => /^\..*\.partial\.\w*-\d+\.[\da-f-]{36}$/.test(name)
+export const isPartial = (name: string): boolean =>
+  /^\..*\.partial\.\w*-\d+\.[\da-f-]{36}$/.test(name)
 
 /** Removes partial files of killed processes. It reads the whole folder. */
 export function removeAbandoned(path: string): void {
@@ -32,7 +33,10 @@ export function removeAbandoned(path: string): void {
   }
 }
 
-/** Empty if the folder cannot be read. Then writing may still be possible, or fails with a better error. */
+/**
+ * Empty if the folder cannot be read. Then writing may still be possible, or fails with a better
+ * error.
+ */
 function filesIn(folder: string): string[] {
   try {
     return readdirSync(folder)
@@ -49,13 +53,17 @@ function isAbandoned(file: string): boolean {
 }
 
 /**
- * Identifies the boot and the container, in which process IDs are unique: several machines and containers can share a
- * folder. Undefined on systems other than Linux.
+ * Identifies the boot and the container, in which process IDs are unique: several machines and
+ * containers can share a folder. Undefined on systems other than Linux.
  */
 function processSpace(): string | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
-    return createHash('sha256').update(boot).update(readlinkSync('/proc/self/ns/pid')).digest('hex').slice(0, 12)
+    return createHash('sha256')
+      .update(boot)
+      .update(readlinkSync('/proc/self/ns/pid'))
+      .digest('hex')
+      .slice(0, 12)
   } catch {
     return undefined
   }

@@ -3,9 +3,9 @@ import {isAbsolute, join} from 'node:path'
 import {CliError} from '../base/errors.ts'
 
 /**
- * Differences between Linux, macOS and Windows. test/layers.test.ts checks that all other code uses this module. The
- * system is a parameter, so that each variant can be tested anywhere; other systems are treated like Linux.
- * docs/development.md lists the differences.
+ * Differences between Linux, macOS and Windows. test/layers.test.ts checks that all other code uses
+ * this module. The system is a parameter, so that each variant can be tested anywhere; other
+ * systems are treated like Linux. docs/development.md lists the differences.
  */
 
 type Environment = Record<string, string | undefined>
@@ -15,8 +15,8 @@ export const SYSTEM = process.platform
 export const isWindows = SYSTEM === 'win32'
 
 /**
- * The home folder: HOME, or that of the user database, as in the Go client. On Windows it is always the user profile,
- * because Unix shells set HOME to other folders.
+ * The home folder: HOME, or that of the user database, as in the Go client. On Windows it is always
+ * the user profile, because Unix shells set HOME to other folders.
  *
  * @throws CliError if neither exists
  */
@@ -25,13 +25,16 @@ export function homeFolder(env: Environment = process.env, platform = SYSTEM): s
   try {
     return given || process.getBuiltinModule('node:os').userInfo().homedir
   } catch (cause) {
-    throw new CliError('no home folder is known for this user', {hint: 'set HOME to a folder of yours', cause})
+    throw new CliError('no home folder is known for this user', {
+      hint: 'set HOME to a folder of yours',
+      cause,
+    })
   }
 }
 
 /**
- * A cache folder of this program below XDG_CACHE_HOME or ~/.cache. Relative paths in XDG_CACHE_HOME are ignored, as the
- * specification requires.
+ * A cache folder of this program below XDG_CACHE_HOME or ~/.cache. Relative paths in XDG_CACHE_HOME
+ * are ignored, as the specification requires.
  */
 export function ownCache(name: string, env: Environment = process.env): string {
   const {XDG_CACHE_HOME: cache} = env
@@ -39,17 +42,24 @@ export function ownCache(name: string, env: Environment = process.env): string {
 }
 
 /** XDG_DATA_HOME or ~/.local/share. */
-export const dataHome = (): string => process.env.XDG_DATA_HOME || join(homeFolder(), '.local', 'share')
+export const dataHome = (): string =>
+  process.env.XDG_DATA_HOME || join(homeFolder(), '.local', 'share')
 
-/** The configuration folder shared with the Go client: `nats` below XDG_CONFIG_HOME or ~/.config. */
-export const configFolder = (): string => join(process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'), 'nats')
+/**
+ * The configuration folder shared with the Go client: `nats` below XDG_CONFIG_HOME or ~/.config.
+ */
+export const configFolder = (): string =>
+  join(process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'), 'nats')
 
-export const programFile = (name: string, platform = SYSTEM): string => (platform === 'win32' ? `${name}.exe` : name)
+export const programFile = (name: string, platform = SYSTEM): string =>
+  platform === 'win32' ? `${name}.exe` : name
 
 /** How long (ms) to retry while a reader, virus scanner or indexer blocks a file on Windows. */
 const HELD_MS = 1000
 
-/** Retries a file operation on Windows while another program has the file open, for up to a second. */
+/**
+ * Retries a file operation on Windows while another program has the file open, for up to a second.
+ */
 export function retryWhileLocked<T>(act: () => T, platform = SYSTEM): T {
   const began = performance.now()
   for (;;) {
@@ -65,14 +75,15 @@ export function retryWhileLocked<T>(act: () => T, platform = SYSTEM): T {
 }
 
 /** Renames a file atomically, replacing an existing one. */
-export const renameFile = (from: string, to: string): void => retryWhileLocked(() => renameSync(from, to))
+export const renameFile = (from: string, to: string): void =>
+  retryWhileLocked(() => renameSync(from, to))
 
 /** Device names are reserved with any extension: `aux.txt` too. */
 const DEVICE = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin\$|conout\$) *(\.|$)/i
 
 /**
- * Why Windows does not allow a file name; undefined for valid names and on other systems. `a:b` would be written to a
- * hidden stream of the file `a`, `..\b` outside the folder.
+ * Why Windows does not allow a file name; undefined for valid names and on other systems. `a:b`
+ * would be written to a hidden stream of the file `a`, `..\b` outside the folder.
  */
 export function nameFault(name: string, platform = SYSTEM): string | undefined {
   if (platform !== 'win32') return undefined
@@ -82,7 +93,10 @@ export function nameFault(name: string, platform = SYSTEM): string | undefined {
   return DEVICE.test(name) ? 'is the name of a device on Windows' : undefined
 }
 
-/** A key that is equal for names of the same file: macOS and Windows ignore case and the Unicode form of accents. */
+/**
+ * A key that is equal for names of the same file: macOS and Windows ignore case and the Unicode
+ * form of accents.
+ */
 export const fileKey = (name: string, platform = SYSTEM): string =>
   platform === 'win32' || platform === 'darwin' ? name.normalize().toLowerCase() : name
 
@@ -91,8 +105,8 @@ export const withSlashes = (path: string, platform = SYSTEM): string =>
   platform === 'win32' ? path.replaceAll('\\', '/') : path
 
 /**
- * `spawn` options for a background process that must not receive Ctrl+C. On Windows a detached process would open a
- * window and outlive this program, so it gets a hidden console instead.
+ * `spawn` options for a background process that must not receive Ctrl+C. On Windows a detached
+ * process would open a window and outlive this program, so it gets a hidden console instead.
  */
 export const background = (platform = SYSTEM): {detached: boolean; windowsHide: boolean} => ({
   detached: platform !== 'win32',
@@ -100,18 +114,22 @@ export const background = (platform = SYSTEM): {detached: boolean; windowsHide: 
 })
 
 /**
- * Arguments for `spawn` to run a command line in the user's shell with a file as its last argument, like git does for
- * editors.
+ * Arguments for `spawn` to run a command line in the user's shell with a file as its last argument,
+ * like git does for editors.
  */
-export function shellCommand(line: string, file: string, platform = SYSTEM): [string, string[], {shell: boolean}] {
+export function shellCommand(
+  line: string,
+  file: string,
+  platform = SYSTEM,
+): [string, string[], {shell: boolean}] {
   return platform === 'win32'
     ? [`${line} "${file}"`, [], {shell: true}]
     : ['/bin/sh', ['-c', `${line} "$@"`, line, file], {shell: false}]
 }
 
 /**
- * The program that unpacks archives. On Windows it is the system's tar, because that of Unix shells cannot read zip
- * files.
+ * The program that unpacks archives. On Windows it is the system's tar, because that of Unix shells
+ * cannot read zip files.
  */
 export const archiver = (env: Environment = process.env, platform = SYSTEM): string =>
   platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\tar.exe` : 'tar'

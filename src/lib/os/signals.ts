@@ -4,10 +4,14 @@ import {CliError} from '../base/errors.ts'
 /** How long (ms) an interrupted command may take to drain. */
 const GRACE_MS = 900
 /**
- * `timeout` and service managers signal the process and its group. A second signal within this time (ms) is ignored.
+ * `timeout` and service managers signal the process and its group. A second signal within this time
+ * (ms) is ignored.
  */
 const REPEATED_SIGNAL_MS = 100
-/** SIGBREAK is Ctrl+Break on Windows, which sends SIGHUP when the window is closed and has no SIGTERM. */
+/**
+ * SIGBREAK is Ctrl+Break on Windows, which sends SIGHUP when the window is closed and has no
+ * SIGTERM.
+ */
 const CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
 
 /** The signals that commands handle. */
@@ -35,8 +39,8 @@ export class Interruption {
   /**
    * Installs the signal handlers.
    *
-   * @returns a promise that rejects when the command must end at once: it does not handle signals, did not drain in
-   *   time, or received a second signal
+   * @returns a promise that rejects when the command must end at once: it does not handle signals,
+   *   did not drain in time, or received a second signal
    */
   listen(): Promise<never> {
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
@@ -45,15 +49,18 @@ export class Interruption {
       for (const signal of SIGNALS) {
         process.on(signal, () => {
           if (this.handOver) return this.handOver(signal)
+
           const interrupted = new Interrupted(signal)
           const end = () => reject(interrupted)
           const first = this.at
           this.at ||= performance.now()
           if (!this.handled) return end()
+
           if (this.controller.signal.aborted) {
             if (performance.now() - first >= REPEATED_SIGNAL_MS) end()
             return
           }
+
           this.controller.abort(interrupted)
           setTimeout(end, this.grace).unref()
         })
@@ -64,8 +71,8 @@ export class Interruption {
   }
 
   /**
-   * Aborted by the first signal. A command that uses this must drain and end by itself, which counts as success; to
-   * report incomplete work, throw `reason`.
+   * Aborted by the first signal. A command that uses this must drain and end by itself, which
+   * counts as success; to report incomplete work, throw `reason`.
    */
   get signal(): AbortSignal {
     this.handled = true

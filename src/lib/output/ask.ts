@@ -4,8 +4,8 @@ import {writeError} from './stdout.ts'
 import {isInputTerminal} from './terminal.ts'
 
 /**
- * Runs a prompt of inquirer on stderr. inquirer writes to the terminal itself, so all texts must be sanitized. After
- * Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
+ * Runs a prompt of inquirer on stderr. inquirer writes to the terminal itself, so all texts must be
+ * sanitized. After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
  */
 async function prompt<T>(
   ask: (context: {input: NodeJS.ReadableStream; output: NodeJS.WritableStream}) => Promise<T>,
@@ -32,8 +32,8 @@ function needTerminal(question: string, flag: string): void {
 }
 
 /**
- * Without a terminal, reports all missing settings at once: those without a default, and those that `--defaults`
- * replaces.
+ * Without a terminal, reports all missing settings at once: those without a default, and those that
+ * `--defaults` replaces.
  */
 export function needAnswers(required: string[], optional: string[]): void {
   const missing = [...required, ...optional]
@@ -50,11 +50,19 @@ export function needAnswers(required: string[], optional: string[]): void {
  * @param flag the flag to name if there is no terminal: `--subjects`
  * @param help shown for the answer `?`
  */
-export async function askText(question: string, flag: string, initial = '', check?: AnswerCheck, help?: string) {
+export async function askText(
+  question: string,
+  flag: string,
+  initial = '',
+  check?: AnswerCheck,
+  help?: string,
+) {
   needTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
   const isHelp = (answer: string) => help !== undefined && answer.trim() === '?'
-  const validate = (answer: string) => isHelp(answer) || sanitize(check?.(answer.trim()) ?? '') || true
+  const validate = (answer: string) =>
+    isHelp(answer) || sanitize(check?.(answer.trim()) ?? '') || true
+
   for (;;) {
     const settings = {message: sanitize(question), default: initial || undefined, validate}
     const answer = await prompt((context) => input(settings, context))
@@ -64,7 +72,11 @@ export async function askText(question: string, flag: string, initial = '', chec
 }
 
 /** Prompts twice for a secret without showing it. */
-export async function askSecret(question: string, flag: string, check: AnswerCheck): Promise<string> {
+export async function askSecret(
+  question: string,
+  flag: string,
+  check: AnswerCheck,
+): Promise<string> {
   needTerminal(question, flag)
   const {password} = await import('@inquirer/prompts')
   const validate = (answer: string) => check(answer) ?? true
@@ -101,11 +113,18 @@ export async function pickName(
   return prompt((context) => search({message: sanitize(question), source}, context), input)
 }
 
-export async function askYes(question: string, flag: string, initial = false, help?: string): Promise<boolean> {
+export async function askYes(
+  question: string,
+  flag: string,
+  initial = false,
+  help?: string,
+): Promise<boolean> {
   if (help !== undefined) {
-    const check: AnswerCheck = (answer) => (/^(y|yes|n|no)$/i.test(answer) ? undefined : 'answer yes or no')
+    const check: AnswerCheck = (answer) =>
+      /^(y|yes|n|no)$/i.test(answer) ? undefined : 'answer yes or no'
     return /^y/i.test(await askText(question, flag, initial ? 'yes' : 'no', check, help))
   }
+
   needTerminal(question, flag)
   const {confirm} = await import('@inquirer/prompts')
   return prompt((context) => confirm({message: sanitize(question), default: initial}, context))

@@ -1,8 +1,13 @@
 type Value = string | number | bigint | boolean | undefined
 
-/** Formats rows as CSV (RFC 4180) with LF. Texts that a spreadsheet would run as a formula are prefixed with `'`. */
+/**
+ * Formats rows as CSV (RFC 4180) with LF. Texts that a spreadsheet would run as a formula are
+ * prefixed with `'`.
+ */
 export const renderCsv = (head: string[], rows: Value[][], delimiter = ','): string =>
-  [head, ...rows].map((row) => `${row.map((value) => field(value, delimiter)).join(delimiter)}\n`).join('')
+  [head, ...rows]
+    .map((row) => `${row.map((value) => field(value, delimiter)).join(delimiter)}\n`)
+    .join('')
 
 /** Numbers, and a dash for a missing one, are no formulas. */
 const FORMULA = /^(?![+-]?(\d[\d,.]*%?)?$)[=+\-@\t\r\n]/

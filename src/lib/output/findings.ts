@@ -21,7 +21,9 @@ export type Finding = {
 /** Advice that is no problem. */
 export type Note = Omit<Finding, 'severity'>
 
-/** The part of a finding that a rule returns, with its own severity if it differs from the rule's. */
+/**
+ * The part of a finding that a rule returns, with its own severity if it differs from the rule's.
+ */
 export type Problem = Pick<Finding, 'object' | 'evidence'> & {severity?: Severity}
 
 /** The problem that a check looks for, and its effect. */
@@ -53,6 +55,7 @@ export async function renderFindings(
     {label: 'WARNING', items: select('warning')},
     {label: 'NOTE', items: notes},
   ]
+
   const blocks = groups.flatMap(({label, items}) =>
     Object.entries(checks).flatMap(([check, {title, why}]) => {
       const same = items.filter((item) => item.check === check)
@@ -61,21 +64,32 @@ export async function renderFindings(
       return [styled`${label} ${bold(title)}\n${lines.join('')}`]
     }),
   )
+
   const sum = `${number(select('critical').length)} critical, ${counted(select('warning').length, 'warning')}`
   return join(
-    [...blocks, findings.length === 0 ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`],
+    [
+      ...blocks,
+      findings.length === 0 ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`,
+    ],
     '\n',
   )
 }
 
 /** Consecutive findings with the same command share one line for it. */
 function linesOf(findings: Note[]): string[] {
-  const items = findings.slice(0, MAX_SHOWN).map(({object, evidence, command}) => [`${object}: ${evidence}`, command])
+  const items = findings
+    .slice(0, MAX_SHOWN)
+    .map(({object, evidence, command}) => [`${object}: ${evidence}`, command])
   const [next] = findings.slice(MAX_SHOWN)
+
   if (next) {
     const [, last] = items.at(-1)!
-    items.push([`and ${number(findings.length - MAX_SHOWN)} more`, next.command === last ? last : undefined])
+    items.push([
+      `and ${number(findings.length - MAX_SHOWN)} more`,
+      next.command === last ? last : undefined,
+    ])
   }
+
   return items.flatMap(([text, command], i) =>
     command && command !== items[i + 1]?.[1] ? [text!, `→ ${command}`] : [text!],
   )

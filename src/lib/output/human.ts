@@ -11,7 +11,8 @@ export const dateTime = (date: Date): string =>
   `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock(date)}`
 
 /** For file names: `20261121-211305`. */
-export const fileTime = (date: Date): string => dateTime(date).replace(/[-:]/g, '').replace(' ', '-')
+export const fileTime = (date: Date): string =>
+  dateTime(date).replace(/[-:]/g, '').replace(' ', '-')
 
 /** With thousands separators: `1,234,567`. */
 export function number(value: number | bigint): string {
@@ -35,12 +36,14 @@ export function shortList(items: string[]): string[] {
 export function bytes(value: number | bigint): string {
   const size = Number(value)
   if (size < 0) return `-${bytes(-size)}`
+
   let amount = size
   let unit = 0
   while (tenths(amount) >= 1024 && unit < BYTE_UNITS.length - 1) {
     amount /= 1024
     unit++
   }
+
   const shown = unit === 0 ? amount : tenths(amount)
   return `${unit > 0 && shown < 10 ? shown.toFixed(1) : halfToEven(shown)} ${BYTE_UNITS[unit]}`
 }
@@ -48,9 +51,13 @@ export function bytes(value: number | bigint): string {
 const tenths = (value: number) => Math.floor(value * 10 + 0.5) / 10
 
 /** Rounds like Go's `%.0f`. */
-const halfToEven = (value: number) => (value % 1 === 0.5 ? 2 * Math.round(value / 2) : Math.round(value))
+const halfToEven = (value: number) =>
+  value % 1 === 0.5 ? 2 * Math.round(value / 2) : Math.round(value)
 
-/** Formats milliseconds for people, with years of 365 days: `88µs`, `476ms`, `30.00s`, `5m8s`, `3d4h12m5s`. */
+/**
+ * Formats milliseconds for people, with years of 365 days: `88µs`, `476ms`, `30.00s`, `5m8s`,
+ * `3d4h12m5s`.
+ */
 export function duration(milliseconds: number): string {
   if (milliseconds < 0) return `-${duration(-milliseconds)}`
   if (milliseconds === 0) return '0s'
@@ -60,23 +67,36 @@ export function duration(milliseconds: number): string {
   if (milliseconds < 59_995) return `${(milliseconds / 1000).toFixed(2)}s`
 
   const seconds = Math.floor(Math.max(60_000, milliseconds) / 1000)
-  const [days, hours] = [Math.floor(seconds / 86_400), Math.floor(seconds / 3600) % 24]
-  const parts = [`${Math.floor(days / 365)}y`, `${days % 365}d`, `${hours}h`, `${Math.floor(seconds / 60) % 60}m`]
+  const days = Math.floor(seconds / 86_400)
+  const hours = Math.floor(seconds / 3600) % 24
+  const parts = [
+    `${Math.floor(days / 365)}y`,
+    `${days % 365}d`,
+    `${hours}h`,
+    `${Math.floor(seconds / 60) % 60}m`,
+  ]
+
   const first = parts.findIndex((part) => !part.startsWith('0'))
   return `${parts.slice(first).join('')}${seconds % 60}s`
 }
 
-/** Formats milliseconds like Go's `Duration.String`, for settings and for programs: `195.42µs`, `1.5s`, `26h0m0s`. */
+/**
+ * Formats milliseconds like Go's `Duration.String`, for settings and for programs: `195.42µs`,
+ * `1.5s`, `26h0m0s`.
+ */
 export function goDuration(milliseconds: number): string {
   if (milliseconds < 0) return `-${goDuration(-milliseconds)}`
   if (milliseconds === 0) return '0s'
   if (milliseconds < 0.001) return `${Math.round(milliseconds * 1e6)}ns`
   if (milliseconds < 1) return `${decimals(milliseconds * 1000, 3)}µs`
   if (milliseconds < 1000) return `${decimals(milliseconds, 6)}ms`
+
   const minutes = Math.floor(milliseconds / 60_000)
   const seconds = `${decimals((milliseconds % 60_000) / 1000, 9)}s`
   if (minutes === 0) return seconds
-  return minutes < 60 ? `${minutes}m${seconds}` : `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`
+  return minutes < 60
+    ? `${minutes}m${seconds}`
+    : `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`
 }
 
 const decimals = (value: number, digits: number) => String(Number(value.toFixed(digits)))
@@ -89,7 +109,8 @@ export const isTime = (time: unknown): time is string =>
   typeof time === 'string' && !time.startsWith('0001-') && !Number.isNaN(Date.parse(time))
 
 /** A server's time in the user's time zone: `2026-11-21 21:12:22`. */
-export const localTime = (time: string | undefined): string => (isTime(time) ? dateTime(new Date(time)) : 'unknown')
+export const localTime = (time: string | undefined): string =>
+  isTime(time) ? dateTime(new Date(time)) : 'unknown'
 
 /** An exact time as Go writes it: `2026-11-21 20:19:28.581136498 +0000 UTC`. */
 export function utcTime(time: string): string {
@@ -97,7 +118,9 @@ export function utcTime(time: string): string {
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}${fraction} +0000 UTC`
 }
 
-/** Time of a response by the server's clock, in milliseconds since the epoch; ours if it has none. */
+/**
+ * Time of a response by the server's clock, in milliseconds since the epoch; ours if it has none.
+ */
 export const serverClock = ({ts}: {ts?: string}): number => Date.parse(ts ?? '') || Date.now()
 
 /** Time between an RFC 3339 time and `now`: `98ms`, or `never` without a time. */

@@ -10,14 +10,16 @@ function processGroups(): number[] {
     return [Number(fields[2]), Number(fields[5])]
   } catch {
     const {execFileSync} = process.getBuiltinModule('node:child_process')
-    const list = execFileSync('ps', ['-o', 'pgid=,tpgid=', '-p', String(process.pid)], {encoding: 'utf8'})
+    const list = execFileSync('ps', ['-o', 'pgid=,tpgid=', '-p', String(process.pid)], {
+      encoding: 'utf8',
+    })
     return list.trim().split(/\s+/).map(Number)
   }
 }
 
 /**
- * Whether this is a background job, as with `nats … &` or `timeout` in a script. The system would stop it as soon as it
- * reads from the terminal or changes its mode, and then only SIGKILL ends it.
+ * Whether this is a background job, as with `nats … &` or `timeout` in a script. The system would
+ * stop it as soon as it reads from the terminal or changes its mode, and then only SIGKILL ends it.
  */
 export function isBackground(): boolean {
   try {

@@ -34,7 +34,8 @@ export class LineEditor {
   private recalled: string[] = []
   /** Lines that were pasted together with an earlier one. */
   private readonly waiting: string[] = []
-  private take: (line?: string) => void = (line) => void (line !== undefined && this.waiting.push(line))
+  private take: (line?: string) => void = (line) =>
+    void (line !== undefined && this.waiting.push(line))
   isClosed = false
 
   constructor({prompt, history, complete}: Options) {
@@ -52,13 +53,15 @@ export class LineEditor {
         )
       },
     })
+
     this.lines
       .on('line', (line) => this.take(line))
       .on('close', () => {
         this.isClosed = true
         this.take()
       })
-      // readline adds each line to its history, even a secret or a part of a command, so ours replaces it.
+      // readline adds each line to its history, even a secret or a part of a command, so ours
+      // replaces it.
       .on('history', (lines) => {
         this.recalled = lines
         this.recall()
@@ -83,10 +86,12 @@ export class LineEditor {
   async read(initial = '', isContinued = false): Promise<string | undefined> {
     const next = this.waiting.shift()
     if (next !== undefined || this.isClosed) return next
+
     const queue = this.take
     this.lines.setPrompt(isContinued ? CONTINUED : this.prompt)
     this.lines.prompt()
     if (initial) this.lines.write(initial)
+
     return new Promise<string | undefined>((resolve) => {
       this.take = (typed) => {
         this.take = queue
@@ -114,8 +119,8 @@ export class LineEditor {
       return await use()
     } finally {
       if (!this.isClosed) {
-        // A full line of spaces moves the cursor to the next line only if something precedes it: output without a
-        // newline.
+        // A full line of spaces moves the cursor to the next line only if something precedes it:
+        // output without a newline.
         print(styled`${' '.repeat(columns())}${clearLine}`)
         this.input.setRawMode(true)
         this.lines.resume()
@@ -136,8 +141,11 @@ export class LineEditor {
 
   private readonly search = async (_: string, key: {ctrl?: boolean; name?: string}) => {
     if (!key.ctrl || key.name !== 'r' || this.history.length === 0) return
+
     const input = new TerminalInput()
-    const found = await this.lend(() => pickName('History', this.history, undefined, input)).catch(() => undefined)
+    const found = await this.lend(() => pickName('History', this.history, undefined, input)).catch(
+      () => undefined,
+    )
     input.destroy()
     this.lines.write(null, CLEAR)
     if (found) this.lines.write(found)

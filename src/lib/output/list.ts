@@ -9,11 +9,14 @@ export type ListRow = {cells: Cell[]; severity?: Severity | undefined}
 /** Columns are given by their position. */
 export type ListLayout = {
   /**
-   * The most important column, such as the one that describes a problem. It gets more than half of the line if
-   * necessary, and the room that the others leave.
+   * The most important column, such as the one that describes a problem. It gets more than half of
+   * the line if necessary, and the room that the others leave.
    */
   main?: number
-  /** Columns with names and other texts of any length. They are shortened before any column is omitted. */
+  /**
+   * Columns with names and other texts of any length. They are shortened before any column is
+   * omitted.
+   */
   shorten?: number[]
   /** Columns that may be omitted if that is not enough, in this order. */
   drop?: number[]
@@ -37,13 +40,15 @@ const NAME_WIDTH = 20
 const MAIN_SHARE = 0.55
 
 /**
- * Renders a list for `LiveView`: a line with the titles of the columns, and one for each row. Empty columns are
- * omitted. The selected row has a marker, which is also visible without colours.
+ * Renders a list for `LiveView`: a line with the titles of the columns, and one for each row. Empty
+ * columns are omitted. The selected row has a marker, which is also visible without colours.
  */
 export function renderList(head: string[], list: ListRow[], options: ListOptions): Text[] {
   const {width, selected, styles} = options
   const room = width - MARKER.length
-  const rows = list.map(({cells}) => cells.map((cell) => sanitize(String(cell)).replace(/[\t\n]/g, ' ')))
+  const rows = list.map(({cells}) =>
+    cells.map((cell) => sanitize(String(cell)).replace(/[\t\n]/g, ' ')),
+  )
   const widths = fitWidths(head, rows, options, room)
   const kept = [...widths.keys()]
   const shown = (row: string[]) => kept.map((column) => cut(row[column] ?? '', widths.get(column)!))
@@ -51,6 +56,7 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
   const texts = {head: shown(head), rows: rows.map(shown)}
   const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
   const line = (row: string[]) => cut(formatRow(columns, row), room)
+
   return [
     styles.bold(NO_MARKER + line(texts.head)),
     ...texts.rows.map((row, i) => {
@@ -75,11 +81,15 @@ function fitWidths(
     const widest = rows.reduce((most, row) => Math.max(most, textWidth(row[column] ?? '')), 0)
     if (widest > 0 || rows.length === 0) natural.set(column, Math.max(textWidth(title), widest))
   }
+
   const wanted = Math.min(natural.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
   const shortest = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
   for (let dropped = 0; ; dropped++) {
-    const widths = new Map([...natural].filter(([column]) => !drop.slice(0, dropped).includes(column)))
+    const widths = new Map(
+      [...natural].filter(([column]) => !drop.slice(0, dropped).includes(column)),
+    )
     if (widths.has(main)) widths.set(main, wanted)
+
     let excess = [...widths.values()].reduce((sum, width) => sum + width + BETWEEN, -BETWEEN - room)
     for (const column of shorten) {
       const width = widths.get(column)
@@ -88,8 +98,12 @@ function fitWidths(
       widths.set(column, left)
       excess -= width - left
     }
+
     if (excess > 0 && dropped < drop.length) continue
-    if (widths.has(main)) widths.set(main, Math.min(natural.get(main)!, wanted + Math.max(0, -excess)))
+    if (widths.has(main)) {
+      widths.set(main, Math.min(natural.get(main)!, wanted + Math.max(0, -excess)))
+    }
+
     return widths
   }
 }

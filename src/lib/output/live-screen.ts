@@ -10,31 +10,45 @@ import {beforeErrors, flush, write, writeError} from './stdout.ts'
 import {columns, isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from './terminal.ts'
 import {TerminalInput} from './terminal-input.ts'
 
-/** Signals that end a program which does not handle them. Commands handle the others: see signals.ts. */
-const FATAL = ['SIGQUIT', 'SIGABRT', 'SIGALRM', 'SIGUSR2', 'SIGXCPU', 'SIGXFSZ', 'SIGVTALRM', 'SIGIO'] as const
+/**
+ * Signals that end a program which does not handle them. Commands handle the others: see
+ * signals.ts.
+ */
+const FATAL = [
+  'SIGQUIT',
+  'SIGABRT',
+  'SIGALRM',
+  'SIGUSR2',
+  'SIGXCPU',
+  'SIGXFSZ',
+  'SIGVTALRM',
+  'SIGIO',
+] as const
 
 /** The alternate screen, without a cursor or line wrapping. LEAVE restores the previous content. */
 const ENTER = new Span(() => ['\u001b[?1049h\u001b[?25l\u001b[?7l'])
 const LEAVE = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
 
 /**
- * Draws a text over the previous one line by line, to avoid flicker. It is cut to the height of the screen, which has
- * the footer in its last line.
+ * Draws a text over the previous one line by line, to avoid flicker. It is cut to the height of the
+ * screen, which has the footer in its last line.
  */
 const picture = (text: Text, footer: string): Span =>
   new Span(function* (screen) {
     const lines = [...pass(text, screen)].join('').trimEnd().split('\n')
     const height = footer ? rows() - 1 : rows()
     const shown = lines.length > height ? [...lines.slice(0, height - 1), '…'] : lines
-    // Clear each line before writing it: afterwards, this would remove the last character of a full line.
+
+    // Clear each line before writing it: afterwards, this would remove the last character of a full
+    // line.
     const below = shown.length < height ? '\n\u001b[J' : ''
     yield `\u001b[H${shown.map((line) => `\u001b[K${line}`).join('\n')}${below}`
     if (footer) yield `\u001b[${rows()};1H\u001b[K${footer}`
   })
 
 /**
- * The alternate screen of the terminal. It is left before anything is written to stderr and when the program ends, and
- * entered again with the next picture.
+ * The alternate screen of the terminal. It is left before anything is written to stderr and when
+ * the program ends, and entered again with the next picture.
  */
 export class LiveScreen {
   private isShown = false
@@ -71,8 +85,9 @@ type LiveOptions<T> = {
   /** Write each round as a line of JSON instead. */
   json?: boolean | undefined
   /**
-   * Handles a character that was typed, or another key by its name in node:readline: `up`, `return`, `ctrl+u`. `resize`
-   * means that the window has a new size. Returns true for `q` and `ctrl+c` if they do not end the command.
+   * Handles a character that was typed, or another key by its name in node:readline: `up`,
+   * `return`, `ctrl+u`. `resize` means that the window has a new size. Returns true for `q` and
+   * `ctrl+c` if they do not end the command.
    */
   press?: (key: string) => unknown
   /** Descriptions of keys for the last line: `s: subscriptions`. */
@@ -83,12 +98,15 @@ type LiveOptions<T> = {
   initial?: T
 }
 
-/** Time (ms) after which an escape character counts as the Escape key, not as the start of another key's code. */
+/**
+ * Time (ms) after which an escape character counts as the Escape key, not as the start of another
+ * key's code.
+ */
 const ESCAPE_MS = 50
 
 /**
- * Shows changing data, round by round, until it is interrupted or `q` is pressed. Without a terminal, each round is
- * appended as text.
+ * Shows changing data, round by round, until it is interrupted or `q` is pressed. Without a
+ * terminal, each round is appended as text.
  */
 export class LiveView<T extends object> {
   private readonly next: () => Promise<T>
@@ -121,6 +139,7 @@ export class LiveView<T extends object> {
     this.handleSignals()
     this.readKeys()
     this.redraw()
+
     try {
       for (let shown = 0; !this.isOver; ) {
         const woken = new Promise<void>((resolve) => {
@@ -128,13 +147,16 @@ export class LiveView<T extends object> {
         })
         const reading = this.next()
         reading.catch(() => {})
+
         const round = await Promise.race([reading, woken])
         // If the program that started this one was killed, another program uses the terminal now.
         if (this.screen && process.ppid !== this.parent) break
         if (!round) continue
+
         this.round = round
         this.show(round)
         if (++shown >= count) break
+
         const cancel = after(interval, this.wake)
         await woken
         cancel()
@@ -205,6 +227,7 @@ export class LiveView<T extends object> {
     this.isLent = true
     this.ignoreKeys()
     this.screen?.leave()
+
     try {
       await use()
     } finally {
@@ -239,6 +262,7 @@ export class LiveView<T extends object> {
     const isText = text !== undefined && /^[^\0-\u001f\u007f]/.test(text)
     // Until the terminal is in raw mode, it changes Return to a line feed.
     const key = ctrl ? `ctrl+${name}` : isText ? text : name === 'enter' ? 'return' : name
+
     // Without raw mode, the terminal itself would send this signal to the whole process group.
     if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
     const isTaken = this.options.press?.(key) === true
@@ -289,15 +313,19 @@ export async function drawPlots(
 ): Promise<void> {
   const series = new Map<string, number[]>()
   const next = async () => {
-    for (const [caption, value = 0] of Object.entries(await sample()))
+    for (const [caption, value = 0] of Object.entries(await sample())) {
       series.set(caption, [...(series.get(caption) ?? []), value].slice(-KEPT))
+    }
     return series
   }
+
   const draw = () => {
-    // Each plot has a caption, and an empty line or the title above it. The last line shows the keys.
+    // Each plot has a caption, and an empty line or the title above it. The last line shows the
+    // keys.
     const size = {width: columns(), height: Math.max(4, Math.floor((rows() - 1) / series.size) - 2)}
     const plots = [...series].map(([caption, values]) => plot(values, caption, size))
     return styled`${title}\n${plots.join('\n\n')}`
   }
+
   await showLive(next, draw, {interval: INTERVAL_MS, interrupt})
 }

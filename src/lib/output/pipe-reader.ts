@@ -23,7 +23,11 @@ export class PipeReader {
     return this.stop !== undefined
   }
 
-  /** Resolves if the reader is still there after this many milliseconds. @throws OutputClosed */
+  /**
+   * Resolves if the reader is still there after this many milliseconds.
+   *
+   * @throws OutputClosed
+   */
   stays(time: number): Promise<void> {
     return Promise.race([delay(time), this.gone])
   }
@@ -33,7 +37,11 @@ export class PipeReader {
   }
 }
 
-/** Calls `exited` when the last reader of stdout exits. @returns a function that stops watching */
+/**
+ * Calls `exited` when the last reader of stdout exits.
+ *
+ * @returns a function that stops watching
+ */
 function watch(exited: () => void): (() => void) | undefined {
   try {
     const fd = openSync('/proc/self/fd/1', constants.O_WRONLY | constants.O_NONBLOCK)
@@ -44,19 +52,25 @@ function watch(exited: () => void): (() => void) | undefined {
 }
 
 /**
- * Node does not poll a pipe that is open for writing only. It polls a TCP handle, through which the system then reports
- * that the reader has exited.
+ * Node does not poll a pipe that is open for writing only. It polls a TCP handle, through which the
+ * system then reports that the reader has exited.
  */
 function watchWithNode(fd: number, exited: () => void): (() => void) | undefined {
-  const {TCP, constants: types} = (process as unknown as {binding(name: string): TcpBinding}).binding('tcp_wrap')
+  const {TCP, constants: types} = (
+    process as unknown as {binding(name: string): TcpBinding}
+  ).binding('tcp_wrap')
   const handle = new TCP(types.SOCKET)
   if (handle.open(fd) !== 0) return undefined
+
   const socket = new Socket({handle, readable: true, writable: false} as object)
   socket.on('error', exited).resume().unref()
   return () => socket.destroy()
 }
 
-type TcpBinding = {TCP: new (type: number) => {open(fd: number): number}; constants: {SOCKET: number}}
+type TcpBinding = {
+  TCP: new (type: number) => {open(fd: number): number}
+  constants: {SOCKET: number}
+}
 
 function watchWithBun(fd: number, exited: () => void): () => void {
   let isStopped = false

@@ -18,7 +18,10 @@ export const plotCapacity = (width: number) => Math.max(10, width - LABEL - 4)
 /** Draws the latest values as a line above an axis that starts at 0. Missing values are 0. */
 export function plot(values: number[], caption: string, {width, height}: PlotSize): string {
   const points = plotCapacity(width)
-  const series = [...Array(Math.max(0, points - values.length)).fill(0), ...values.slice(-points)] as number[]
+  const series = [
+    ...Array(Math.max(0, points - values.length)).fill(0),
+    ...values.slice(-points),
+  ] as number[]
   const top = niceTop(largest(series))
   const rows = Math.max(2, height - 2)
   const level = series.map((value) => Math.round((value / top) * rows))
@@ -27,11 +30,13 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
   const put = (row: number, column: number, character: string) => {
     grid[rows - row]![column] = character
   }
+
   for (let column = 0; column < points; column++) {
     const from = level[Math.max(0, column - 1)]!
     const to = level[column]!
-    if (from === to) put(to, column, '─')
-    else {
+    if (from === to) {
+      put(to, column, '─')
+    } else {
       put(from, column, from < to ? '╯' : '╮')
       put(to, column, from < to ? '╭' : '╰')
       for (let row = Math.min(from, to) + 1; row < Math.max(from, to); row++) put(row, column, '│')
@@ -55,7 +60,8 @@ function niceTop(value: number): number {
 
 /** At most 7 characters. */
 function label(value: number): string {
-  const [divisor, unit] = value >= 1e9 ? [1e9, 'G'] : value >= 1e6 ? [1e6, 'M'] : value >= 1e5 ? [1e3, 'K'] : [1, '']
+  const [divisor, unit] =
+    value >= 1e9 ? [1e9, 'G'] : value >= 1e6 ? [1e6, 'M'] : value >= 1e5 ? [1e3, 'K'] : [1, '']
   const digits = unit === '' && value >= 1000 ? 0 : 2
   return `${(value / divisor).toFixed(digits)}${unit}`.padStart(LABEL - 2)
 }
@@ -69,7 +75,11 @@ const SCALE = 'log scale'
 /** `text` is the formatted value. */
 export type Bar = {name: string; value: number; text: string}
 
-/** Draws values on a logarithmic scale with a mark at each power of ten. @param format formats the marks */
+/**
+ * Draws values on a logarithmic scale with a mark at each power of ten.
+ *
+ * @param format formats the marks
+ */
 export const renderLogBars = (bars: Bar[], format: (value: number) => string): Span =>
   perScreen(({columns}) => {
     const values = bars.map(({value}) => value).filter((value) => value > 0)
@@ -78,10 +88,14 @@ export const renderLogBars = (bars: Bar[], format: (value: number) => string): S
     const name = largest(bars.map((bar) => textWidth(bar.name)))
     const text = largest(bars.map((bar) => textWidth(bar.text)))
     const indent = 2 + name + 2 + text + 2
-    const width = Math.max(8, (Number.isFinite(columns) ? Math.min(columns, MAX_WIDTH) : DEFAULT_WIDTH) - indent - 1)
+    const width = Math.max(
+      8,
+      (Number.isFinite(columns) ? Math.min(columns, MAX_WIDTH) : DEFAULT_WIDTH) - indent - 1,
+    )
     const axis = values.length > 0 ? [scale(from, to, width, indent, format)] : []
     const lines = bars.map(
-      (bar) => `  ${pad(bar.name, name, true)}  ${pad(bar.text, text, true)}  ${line(bar.value, from, to, width)}`,
+      (bar) =>
+        `  ${pad(bar.name, name, true)}  ${pad(bar.text, text, true)}  ${line(bar.value, from, to, width)}`,
     )
     return [...axis, ...lines.map((line) => line.trimEnd())].join('\n')
   })
@@ -93,7 +107,13 @@ function line(value: number, from: number, to: number, width: number): string {
 }
 
 /** The marks and their labels, without labels that would overlap. */
-function scale(from: number, to: number, width: number, indent: number, format: (value: number) => string): string {
+function scale(
+  from: number,
+  to: number,
+  width: number,
+  indent: number,
+  format: (value: number) => string,
+): string {
   let labels = ''
   const line = Array<string>(width + 1).fill('─')
   for (let power = from; power <= to; power++) {
@@ -103,5 +123,6 @@ function scale(from: number, to: number, width: number, indent: number, format: 
     const start = Math.max(0, indent + (power === to ? at + 1 - textWidth(label) : at))
     if (textWidth(labels) + (labels ? 2 : 0) <= start) labels = pad(labels, start) + label
   }
+
   return `${labels}\n${pad(SCALE, indent - 2, true)}  ${line.join('')}`
 }

@@ -11,8 +11,9 @@ import {writeError} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
 /**
- * Opens a text in the user's editor, and passes it to `read` and `work`. After a `read` error, the user can edit it
- * again. If the object cannot be changed, the edited text is kept, and the error names its file.
+ * Opens a text in the user's editor, and passes it to `read` and `work`. After a `read` error, the
+ * user can edit it again. If the object cannot be changed, the edited text is kept, and the error
+ * names its file.
  *
  * @param what the object to change: `context "prod"`
  */
@@ -25,12 +26,15 @@ export async function editText<T, R>(
   const editor = process.env.VISUAL || process.env.EDITOR || fallback
   const example = 'name yours in EDITOR, for example: EDITOR=vi (on Windows: set EDITOR=notepad)'
   if (!editor) throw new UsageError('no editor is set', example)
+
   const path = join(mkdtempSync(join(tmpdir(), 'nats-edit-')), file)
   writeFileSync(path, text, {mode: 0o600})
   const edited = () => decodeText(readFileSync(path), 'the edited text')
   const discard = () => rmSync(dirname(path), {recursive: true, force: true})
+
   // Keep the file only if it was edited, because it may contain secrets.
-  const onExit = () => (edited() === text ? discard() : writeError(`nats: the edited text is kept in ${path}\n`))
+  const onExit = () =>
+    edited() === text ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
   for (;;) {
     let canRead = false
     try {
@@ -45,6 +49,7 @@ export async function editText<T, R>(
         discard()
         throw error
       }
+
       const {message, exitCode} = describeError(error)
       if (!canRead && (await wantsAnotherTry(message))) continue
       throw new CliError(`${what} was not changed: ${message}`, {
@@ -63,7 +68,11 @@ async function wantsAnotherTry(fault: string): Promise<boolean> {
   return askYes('Edit again?', 'EDITOR', true)
 }
 
-/** Runs the editor, a shell command as in git. @param onExit called if a signal ends this program meanwhile */
+/**
+ * Runs the editor, a shell command as in git.
+ *
+ * @param onExit called if a signal ends this program meanwhile
+ */
 async function runEditor(editor: string, path: string, onExit: () => void): Promise<void> {
   const [command, args, options] = shellCommand(editor, path)
   const child = spawn(command, args, {...options, stdio: 'inherit'})
@@ -71,12 +80,14 @@ async function runEditor(editor: string, path: string, onExit: () => void): Prom
     child.kill()
     onExit()
   }
+
   process.once('exit', stop)
   const code = await new Promise<number | string>((resolve, reject) => {
     child.on('error', reject)
     child.on('close', (status, signal) => resolve(status ?? signal ?? 'unknown'))
   }).finally(() => process.removeListener('exit', stop))
-  const hint = code === NOT_FOUND ? 'name another one in EDITOR, for example: EDITOR=nano' : undefined
+  const hint =
+    code === NOT_FOUND ? 'name another one in EDITOR, for example: EDITOR=nano' : undefined
   if (code !== 0) throw new CliError(`the editor failed (${code}): ${editor}`, {hint})
 }
 
@@ -100,16 +111,22 @@ export async function runCommand(
 ): Promise<number> {
   const [command = '', ...args] = argv
   const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env})
-  // The terminal sends ^C to the command too, and many commands stop immediately after a second one. This applies to
-  // all signals on Windows.
+
+  // The terminal sends ^C to the command too, and many commands stop immediately after a second
+  // one. This applies to all signals on Windows.
   const atTerminal = isInputTerminal() || isOutputTerminal() || isErrorTerminal()
   onSignals((signal) => {
     if (!isWindows && (signal !== 'SIGINT' || !atTerminal)) child.kill(signal)
   })
+
   return new Promise((resolve, reject) => {
     child.once('error', (error: NodeJS.ErrnoException) => {
       const absent = error.code === 'ENOENT'
-      const why = absent ? 'no such command' : error.code === 'EACCES' ? 'not permitted to run it' : error.message
+      const why = absent
+        ? 'no such command'
+        : error.code === 'EACCES'
+          ? 'not permitted to run it'
+          : error.message
       reject(new CliError(`${command}: ${why}`, {exitCode: absent ? NOT_FOUND : CANNOT_RUN}))
     })
     child.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal!]))

@@ -60,6 +60,7 @@ export class Progress {
     const percent = `${(share * 100).toFixed(0).padStart(3)}%`
     const text = ` [${this.summary()}]${this.outlook()}`
     const width = Math.min(60, screen(2).columns - percent.length - text.length - 4)
+
     // A line wider than the terminal could not be overwritten.
     if (width < 10) return `${percent}${text}`.slice(0, screen(2).columns - 1)
     const filled = Math.round(width * share)
@@ -128,7 +129,10 @@ export class RateBar {
   }
 }
 
-/** The parts of the line, at most `width` columns together. If necessary, the bar is omitted first, then the plot. */
+/**
+ * The parts of the line, at most `width` columns together. If necessary, the bar is omitted first,
+ * then the plot.
+ */
 export function rateLine(options: RateBarOptions, marks: Mark[], width: number) {
   const {label, total, duration: limit, waiting} = options
   const {done, elapsed} = marks.at(-1)!
@@ -139,34 +143,52 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
   const speeds = marks.slice(1).map((mark, i) => speed(marks[i]!, mark))
   const now = speed(marks.at(-1 - NOW) ?? marks[0]!, marks.at(-1)!)
   const share = Math.min(1, Math.max(total ? done / total : 0, limit ? elapsed / limit : 0))
-  const left = Math.min(total && now > 0 ? (1000 * (total - done)) / now : Infinity, limit ? limit - elapsed : Infinity)
+  const left = Math.min(
+    total && now > 0 ? (1000 * (total - done)) / now : Infinity,
+    limit ? limit - elapsed : Infinity,
+  )
   const isBounded = total !== undefined || limit !== undefined
+
   const percent = isBounded
     ? `${Math.floor(100 * share)
         .toString()
         .padStart(3)}%`
     : counted(done, 'message')
+
   const rate = `${number(Math.round(now))} msgs/s`.padStart(16)
   const end = isBounded
     ? left === Infinity
       ? ''
       : `  ${duration(Math.max(0, Math.ceil(left / 1000)) * 1000)} left`
     : `  ${passed}`
+
   const plot = sparkline(speeds.slice(-MAX_VALUES))
   const text = `${start}${percent}${rate} `
   const room = width - text.length - end.length
   if (room < MAX_VALUES) return cutTo(width, text.trimEnd(), '', end)
+
   const bar = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - 3)
   if (!isBounded || bar < 8) return {before: text, plot, after: end}
+
   const filled = Math.round(bar * share)
-  return {before: `${start}${percent} ║${'█'.repeat(filled)}${'░'.repeat(bar - filled)}║${rate} `, plot, after: end}
+  return {
+    before: `${start}${percent} ║${'█'.repeat(filled)}${'░'.repeat(bar - filled)}║${rate} `,
+    plot,
+    after: end,
+  }
 }
 
 function cutTo(width: number, before: string, plot: string, after: string) {
-  return {before: before.slice(0, width), plot, after: before.length + after.length <= width ? after : ''}
+  return {
+    before: before.slice(0, width),
+    plot,
+    after: before.length + after.length <= width ? after : '',
+  }
 }
 
 /** In messages per second. */
 function speed(from: Mark, to: Mark): number {
-  return to.elapsed > from.elapsed ? (1000 * Math.max(0, to.done - from.done)) / (to.elapsed - from.elapsed) : 0
+  return to.elapsed > from.elapsed
+    ? (1000 * Math.max(0, to.done - from.done)) / (to.elapsed - from.elapsed)
+    : 0
 }

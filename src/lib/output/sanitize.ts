@@ -2,25 +2,29 @@ import type {ChalkInstance} from 'chalk'
 import {hasColor, type Screen} from './terminal.ts'
 
 /**
- * Characters that control a terminal or change how text is displayed: control characters (C0 without tab and newline,
- * DEL, C1), direction marks (Unicode TR 9), line and paragraph separators, and lone surrogates.
+ * Characters that control a terminal or change how text is displayed: control characters (C0
+ * without tab and newline, DEL, C1), direction marks (Unicode TR 9), line and paragraph separators,
+ * and lone surrogates.
  */
-const UNSAFE = /[\0-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu
+const UNSAFE =
+  /[\0-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu
 
 /**
- * Makes other people's text safe for a terminal by showing control characters: `\u001b` as `␛`, those beyond ASCII by
- * their number, `\u202e`. JSON keeps its meaning.
+ * Makes other people's text safe for a terminal by showing control characters: `\u001b` as `␛`,
+ * those beyond ASCII by their number, `\u202e`. JSON keeps its meaning.
  */
 export function sanitize(text: string): string {
   return text.replace(UNSAFE, (character) => {
     const code = character.charCodeAt(0)
-    return code < 0x20 ? String.fromCharCode(0x2400 + code) : `\\u${code.toString(16).padStart(4, '0')}`
+    return code < 0x20
+      ? String.fromCharCode(0x2400 + code)
+      : `\\u${code.toString(16).padStart(4, '0')}`
   })
 }
 
 /**
- * Text with styles or a layout, rendered for a certain screen. Only these may contain escape codes, so only this folder
- * creates them, and it sanitizes the text in them.
+ * Text with styles or a layout, rendered for a certain screen. Only these may contain escape codes,
+ * so only this folder creates them, and it sanitizes the text in them.
  */
 export class Span {
   readonly pieces: (screen: Screen) => Iterable<string>
@@ -45,12 +49,13 @@ export function* pass(text: Text, screen: Screen): Iterable<string> {
 }
 
 /**
- * Everything written to stdout or stderr passes through here. On a terminal, bytes are treated as text; otherwise they
- * are unchanged.
+ * Everything written to stdout or stderr passes through here. On a terminal, bytes are treated as
+ * text; otherwise they are unchanged.
  */
 export function* gate(chunk: Text | Uint8Array, screen: Screen): Iterable<Uint8Array> {
-  if (chunk instanceof Uint8Array && !screen.terminal) yield chunk
-  else {
+  if (chunk instanceof Uint8Array && !screen.terminal) {
+    yield chunk
+  } else {
     const text = chunk instanceof Uint8Array ? Buffer.from(chunk).toString() : chunk
     for (const piece of pass(text, screen)) yield Buffer.from(piece)
   }
@@ -78,7 +83,9 @@ type Paint = (text: string) => string
 
 export const clearLine: Span = new Span(({terminal}) => (terminal ? ['\r\u001b[K'] : []))
 
-export const clearScreen: Span = new Span(({terminal}) => (terminal ? ['\u001b[H\u001b[2J\u001b[3J'] : []))
+export const clearScreen: Span = new Span(({terminal}) =>
+  terminal ? ['\u001b[H\u001b[2J\u001b[3J'] : [],
+)
 
 /** `hasColor` decides about colours, not chalk. */
 async function loadChalk(): Promise<ChalkInstance> {
@@ -86,19 +93,26 @@ async function loadChalk(): Promise<ChalkInstance> {
   return new Chalk({level: 1})
 }
 
-export type Styles = Record<'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'inverse', (text: Text) => Text>
+export type Styles = Record<
+  'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'inverse',
+  (text: Text) => Text
+>
 
 const same = (text: Text): Text => text
 
 /** Loads chalk only if stdout or stderr has colours. */
 export async function styles(): Promise<Styles> {
-  if (!hasColor(1) && !hasColor(2)) return {red: same, yellow: same, green: same, cyan: same, bold: same, inverse: same}
+  if (!hasColor(1) && !hasColor(2)) {
+    return {red: same, yellow: same, green: same, cyan: same, bold: same, inverse: same}
+  }
+
   const {red, yellow, green, cyan, bold, inverse} = await loadChalk()
   const style = (paint: Paint) => (text: Text) =>
     new Span((screen) => {
       const shown = [...pass(text, screen)].join('')
       return [screen.colors ? paint(shown) : shown]
     })
+
   return {
     red: style(red),
     yellow: style(yellow),
@@ -118,4 +132,5 @@ export function useColorScheme(find: () => string): void {
 
 export const colorScheme = (): string => findScheme()
 
-export const perScreen = (write: (screen: Screen) => string): Span => new Span((screen) => [write(screen)])
+export const perScreen = (write: (screen: Screen) => string): Span =>
+  new Span((screen) => [write(screen)])

@@ -8,14 +8,21 @@ import {screen} from './terminal.ts'
 export class OutputClosed extends Error {}
 
 /** Whether an error means that the reader has exited. On Windows this is EOF. */
-export const isClosed = (error: unknown) => ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
+export const isClosed = (error: unknown) =>
+  ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 let fail: (error: unknown) => void = () => {}
 
-/** Set if the running command continues when its output cannot be written; `error` is the first write error. */
+/**
+ * Set if the running command continues when its output cannot be written; `error` is the first
+ * write error.
+ */
 let ignored: {error?: unknown; closed?: () => void} | undefined
 
-/** Returns a promise for the command that starts now. It rejects when buffered output cannot be written. */
+/**
+ * Returns a promise for the command that starts now. It rejects when buffered output cannot be
+ * written.
+ */
 export function watchOutput(): Promise<never> {
   const watched = failure()
   ignored = undefined
@@ -45,8 +52,8 @@ let pendingBytes = 0
 let scheduled = false
 
 /**
- * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. Blocks while a reader is
- * slow, to limit memory.
+ * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. Blocks
+ * while a reader is slow, to limit memory.
  *
  * @throws OutputClosed if the reader has exited, or any other write error
  */
@@ -57,8 +64,9 @@ export function write(chunk: Text | Uint8Array): void {
 function gather(bytes: Uint8Array): void {
   pending.push(bytes)
   pendingBytes += bytes.length
-  if (pendingBytes >= BATCH_BYTES) flush()
-  else if (!scheduled) {
+  if (pendingBytes >= BATCH_BYTES) {
+    flush()
+  } else if (!scheduled) {
     scheduled = true
     setImmediate(flushOrFail)
   }
@@ -67,9 +75,11 @@ function gather(bytes: Uint8Array): void {
 export function flush(): void {
   scheduled = false
   if (pending.length === 0) return
+
   const bytes = pending.length === 1 ? pending[0]! : Buffer.concat(pending, pendingBytes)
   pending = []
   pendingBytes = 0
+
   try {
     writeFully(1, bytes)
   } catch (error) {
@@ -111,6 +121,7 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
     stream.write(bytes)
     return
   }
+
   let offset = 0
   while (offset < bytes.length) {
     try {
@@ -124,7 +135,11 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
   }
 }
 
-/** Prints `nats: error: …` and `nats: hint: …`. @param trace whether to show the stack of an unexpected error */
+/**
+ * Prints `nats: error: …` and `nats: hint: …`.
+ *
+ * @param trace whether to show the stack of an unexpected error
+ */
 export async function printError({message, hint, stack}: Described, trace = false): Promise<void> {
   const {cyan, red} = await styles()
   const hints = [hint ?? '', stack && !trace ? 'this is a fault of nats; --trace shows where' : '']

@@ -13,12 +13,15 @@ const SHORT = 64
 const NEWLINE = 10
 
 /**
- * Writes many messages to stdout or an open file, in large blocks: when one is full, or after `commit`. Unlike `write`
- * in stdout.ts, a slow pipe does not block the program, which can still handle signals and the connection: the producer
- * has to wait for `busy`.
+ * Writes many messages to stdout or an open file, in large blocks: when one is full, or after
+ * `commit`. Unlike `write` in stdout.ts, a slow pipe does not block the program, which can still
+ * handle signals and the connection: the producer has to wait for `busy`.
  */
 export class OutputStream {
-  /** Rejects with OutputClosed if the reader has exited, or with another write error. Further output is discarded. */
+  /**
+   * Rejects with OutputClosed if the reader has exited, or with another write error. Further output
+   * is discarded.
+   */
   readonly failed: Promise<never>
   private readonly pipe: Socket | undefined
   private readonly fd: number
@@ -42,24 +45,28 @@ export class OutputStream {
       }
     })
     this.failed.catch(() => {})
+
     const kind = kindOfOutput(fd)
     this.pipe = kind && openPipe(kind, fd)
     const caughtUp = () => {
       this.waiting?.resolve()
       this.waiting = undefined
     }
+
     this.pipe?.on('error', this.fail).on('drain', caughtUp).on('close', caughtUp)
   }
 
   /**
-   * Copies bytes [start, end), and appends a newline if `line` is set and they have none. On a terminal, they are
-   * sanitized as text.
+   * Copies bytes [start, end), and appends a newline if `line` is set and they have none. On a
+   * terminal, they are sanitized as text.
    */
   write(bytes: Uint8Array, start = 0, end = bytes.length, line = false): void {
     if (this.terminal) {
       const text = Buffer.from(bytes.subarray(start, end)).toString()
       this.putText(sanitize(line && !text.endsWith('\n') ? `${text}\n` : text))
-    } else this.put(bytes, start, end, line)
+    } else {
+      this.put(bytes, start, end, line)
+    }
   }
 
   writeText(text: string): void {
@@ -78,6 +85,7 @@ export class OutputStream {
       this.block.set(bytes.subarray(start, end), this.used)
       this.used += length
     }
+
     if (line && (length === 0 || bytes[end - 1] !== NEWLINE)) this.block[this.used++] = NEWLINE
   }
 
@@ -89,6 +97,7 @@ export class OutputStream {
       this.put(bytes, 0, bytes.length, false)
       return
     }
+
     if (this.used + most > BLOCK_BYTES) this.flush()
     this.used += this.block.write(text, this.used)
   }
@@ -113,13 +122,19 @@ export class OutputStream {
     return this.waiting?.promise
   }
 
-  /** Writes the pending output. Resolves when the operating system has accepted it; undefined if it already has. */
+  /**
+   * Writes the pending output. Resolves when the operating system has accepted it; undefined if it
+   * already has.
+   */
   taken(): Promise<void> | undefined {
     this.flush()
     const {pipe} = this
     if (this.broken) return this.failed
     if (!pipe) return undefined
-    return Promise.race([new Promise<void>((resolve) => pipe.write('', (error) => error || resolve())), this.failed])
+    return Promise.race([
+      new Promise<void>((resolve) => pipe.write('', (error) => error || resolve())),
+      this.failed,
+    ])
   }
 
   /** Waits for all output. Nothing is closed, because other processes may share the socket. */
@@ -130,10 +145,12 @@ export class OutputStream {
   private flush(): void {
     this.scheduled = false
     if (this.used === 0) return
+
     const bytes = this.block.subarray(0, this.used)
     this.used = 0
-    // A pipe keeps a buffer until it is written, so the block cannot be reused: a small part is copied, a large one
-    // replaced.
+
+    // A pipe keeps a buffer until it is written, so the block cannot be reused: a small part is
+    // copied, a large one replaced.
     const small = bytes.length < BLOCK_BYTES / 4
     if (this.pipe && !small) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
     this.hand(this.pipe && small ? Buffer.from(bytes) : bytes)
@@ -141,11 +158,13 @@ export class OutputStream {
 
   private hand(bytes: Buffer): void {
     if (this.broken) return
+
     this.position += bytes.length
     if (this.pipe) {
       this.pipe.write(bytes)
       return
     }
+
     try {
       writeFully(this.fd, bytes)
     } catch (error) {
@@ -167,14 +186,19 @@ const F_GETFL = 3
 const F_SETFL = 4
 
 /**
- * Sets whether writing to an output blocks. Node does this when it opens an output and when it exits. Bun does not, so
- * that other programs that share the output would fail.
+ * Sets whether writing to an output blocks. Node does this when it opens an output and when it
+ * exits. Bun does not, so that other programs that share the output would fail.
  */
 function setBlocking(fd: number, isBlocking: boolean): void {
   const {dlopen} = process.getBuiltinModule('bun:ffi' as 'module') as unknown as Ffi
-  for (const library of ['libc.so.6', `libc.musl-${process.arch === 'x64' ? 'x86_64' : 'aarch64'}.so.1`]) {
+  for (const library of [
+    'libc.so.6',
+    `libc.musl-${process.arch === 'x64' ? 'x86_64' : 'aarch64'}.so.1`,
+  ]) {
     try {
-      const {fcntl} = dlopen(library, {fcntl: {args: ['i32', 'i32', 'i32'], returns: 'i32'}}).symbols
+      const {fcntl} = dlopen(library, {
+        fcntl: {args: ['i32', 'i32', 'i32'], returns: 'i32'},
+      }).symbols
       const flags = fcntl(fd, F_GETFL, 0) & ~constants.O_NONBLOCK
       fcntl(fd, F_SETFL, isBlocking ? flags : flags | constants.O_NONBLOCK)
       return
@@ -183,21 +207,28 @@ function setBlocking(fd: number, isBlocking: boolean): void {
 }
 
 type Ffi = {
-  dlopen(library: string, symbols: object): {symbols: {fcntl(fd: number, command: number, value: number): number}}
+  dlopen(
+    library: string,
+    symbols: object,
+  ): {symbols: {fcntl(fd: number, command: number, value: number): number}}
 }
 
 /**
- * Opens the output as a non-blocking socket. With /proc, a pipe is opened again, so that it does not become
- * non-blocking for other processes.
+ * Opens the output as a non-blocking socket. With /proc, a pipe is opened again, so that it does
+ * not become non-blocking for other processes.
  */
 function openPipe(kind: 'pipe' | 'socket', given: number): Socket {
   let fd = given
   try {
-    if (kind === 'pipe') fd = openSync(`/proc/self/fd/${given}`, constants.O_WRONLY | constants.O_NONBLOCK)
+    if (kind === 'pipe') {
+      fd = openSync(`/proc/self/fd/${given}`, constants.O_WRONLY | constants.O_NONBLOCK)
+    }
   } catch {}
+
   if (EXECUTABLE === 'bun' && fd === given) {
     setBlocking(fd, false)
     process.on('exit', () => setBlocking(fd, true))
   }
+
   return new Socket({fd, readable: false, writable: true})
 }

@@ -27,7 +27,9 @@ const AT_ONCE = 250
 /** Cells are not shortened below this width. */
 const MIN_CELL_WIDTH = 8
 
-/** A number, size, duration, rate or percentage from human.ts: `1,234`, `-5%`, `1.5 MiB`, `5m8s`. */
+/**
+ * A number, size, duration, rate or percentage from human.ts: `1,234`, `-5%`, `1.5 MiB`, `5m8s`.
+ */
 const AMOUNT = String.raw`[-+]?(?:\d+[ydhm])*\d[\d,]*(?:\.\d+)?(?: ?[KMGTPE]?i?B| ?%|[KMGTPE]|[nµum]?s|[ydhm])?(?:/s)?`
 /** One or more of them: `902 / 567 KiB`, `990 (-1%)`. */
 const AMOUNTS = new RegExp(`^${AMOUNT}(?:(?: / |\\n)${AMOUNT}| \\(${AMOUNT}\\))*$`)
@@ -35,10 +37,15 @@ const AMOUNTS = new RegExp(`^${AMOUNT}(?:(?: / |\\n)${AMOUNT}| \\(${AMOUNT}\\))*
 const NO_AMOUNT = new Set(['', '-', 'n/a', 'never', 'unlimited'])
 
 /**
- * Renders a table that fits the terminal: cells are shortened, then columns are omitted, and finally each row becomes
- * lines of `Name: value`. Tables with more than 1,000 rows have no frame.
+ * Renders a table that fits the terminal: cells are shortened, then columns are omitted, and
+ * finally each row becomes lines of `Name: value`. Tables with more than 1,000 rows have no frame.
  */
-export function renderTable(name: string, head: string[], cells: Cell[][], options: TableOptions = {}): Span {
+export function renderTable(
+  name: string,
+  head: string[],
+  cells: Cell[][],
+  options: TableOptions = {},
+): Span {
   return new Span((screen) => {
     const framed = !options.plain && cells.length <= MAX_FRAMED_ROWS
     const clean = (cell: Cell): string => {
@@ -47,12 +54,14 @@ export function renderTable(name: string, head: string[], cells: Cell[][], optio
       const text = sanitize(cell).replaceAll('\t', ' ')
       return framed ? text : text.replaceAll('\n', ' ')
     }
+
     const title = clean(name)
     const rows = cells.map((row) => row.map(clean))
     const totals = options.totals?.map(clean)
     const available = framed ? screen.columns - 1 : screen.columns + 2
     const fitted = fitColumns({head, rows, totals}, options, available, framed ? 3 : 2)
     if (!fitted) return records(title, head, totals ? [...rows, totals] : rows, screen.columns)
+
     const parts = {title, ...fitted}
     return framed ? [renderFrame(parts, screen)] : lines(parts)
   })
@@ -78,6 +87,7 @@ export function fitColumns(
   const natural = widthsOf([head, ...rows, ...(totals ? [totals] : [])])
   const widths = fitWidths(natural, head, options, available, between)
   if (!widths) return undefined
+
   const kept = head.flatMap((_, i) => (widths[i] === undefined ? [] : [i]))
   const columns = kept.map(
     (i): Column => ({width: widths[i]!, right: options.right?.includes(i) || hasAmounts(rows, i)}),
@@ -88,7 +98,9 @@ export function fitColumns(
 
 function widthsOf(rows: string[][]): number[] {
   const widths: number[] = []
-  for (const row of rows) for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, textWidth(cell))
+  for (const row of rows) {
+    for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, textWidth(cell))
+  }
   return widths
 }
 
@@ -112,8 +124,14 @@ function fitWidths(
   between: number,
 ): (number | undefined)[] | undefined {
   for (let dropped = 0; dropped <= drop.length; dropped++) {
-    const widths = natural.map((width, i) => (drop.slice(0, dropped).includes(i) ? undefined : width))
-    let excess = widths.reduce<number>((sum, width) => sum + (width === undefined ? 0 : width + between), -available)
+    const widths = natural.map((width, i) =>
+      drop.slice(0, dropped).includes(i) ? undefined : width,
+    )
+    let excess = widths.reduce<number>(
+      (sum, width) => sum + (width === undefined ? 0 : width + between),
+      -available,
+    )
+
     for (const column of shorten) {
       const width = widths[column]
       if (width === undefined) continue
@@ -121,6 +139,7 @@ function fitWidths(
       widths[column] = Math.min(width, Math.max(shortest, width - Math.max(0, excess)))
       excess -= width - widths[column]
     }
+
     if (excess <= 0) return widths
   }
   return undefined
@@ -137,27 +156,41 @@ export const formatRow = (columns: Column[], row: string[]): string =>
 function* lines({title, columns, head, rows, totals}: TableParts): Iterable<string> {
   const line = (row: string[]) => formatRow(columns, row)
   yield title ? `${title}\n${line(head)}` : line(head)
-  for (let i = 0; i < rows.length; i += AT_ONCE)
+  for (let i = 0; i < rows.length; i += AT_ONCE) {
     yield rows
       .slice(i, i + AT_ONCE)
       .map((row) => `\n${line(row)}`)
       .join('')
+  }
+
   if (totals) yield `\n${line(totals)}`
 }
 
 /** A line for each cell. */
-function* records(title: string, head: string[], rows: string[][], width: number): Iterable<string> {
+function* records(
+  title: string,
+  head: string[],
+  rows: string[][],
+  width: number,
+): Iterable<string> {
   yield wrap(title, width, textWidth).join('\n')
   const label = head.reduce((widest, name) => Math.max(widest, textWidth(name)), 0)
   const room = width - label - 2
+
   for (const row of rows) {
     yield '\n'
     for (const [i, cell] of row.entries()) {
       if (cell === '') continue
-      const lines = room < MIN_CELL_WIDTH ? wrap(`${head[i]}: ${cell}`, width, textWidth) : wrap(cell, room, textWidth)
+
+      const lines =
+        room < MIN_CELL_WIDTH
+          ? wrap(`${head[i]}: ${cell}`, width, textWidth)
+          : wrap(cell, room, textWidth)
       const names = room < MIN_CELL_WIDTH ? [] : [`${pad(head[i]!, label, true)}: `]
-      for (const [n, line] of lines.entries())
+
+      for (const [n, line] of lines.entries()) {
         yield `\n${names.length === 0 ? '' : (names[n] ?? ' '.repeat(label + 2))}${line}`
+      }
     }
   }
 }
@@ -201,10 +234,14 @@ const NO_LINE: Frame = {
   'right-mid': '',
 }
 
-function renderFrame({title, columns, head, rows, totals}: TableParts, {columns: available, colors}: Screen): string {
+function renderFrame(
+  {title, columns, head, rows, totals}: TableParts,
+  {columns: available, colors}: Screen,
+): string {
   const widths = columns.map(({width}) => width + 2)
   const inner = widths.reduce((sum, width) => sum + width + 1, -1)
   const titles = title ? wrap(title, Math.max(inner, available - 2) - 2, textWidth) : []
+
   // A title that is wider than the columns widens the last one.
   const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - inner)
   widths.push(widths.pop()! + missing)
@@ -216,12 +253,17 @@ function renderFrame({title, columns, head, rows, totals}: TableParts, {columns:
     colAligns: columns.map(({right}) => (right ? 'right' : 'left')),
     style: {head: [], border: []},
   })
+
   if (title) {
     const content = titles.map((line) => center(line, inner + missing - 2)).join('\n')
     table.push([{content, colSpan: columns.length, hAlign: 'left'}])
   }
+
   table.push(head)
-  for (const [i, row] of rows.entries()) table.push(i === 0 ? row : row.map((content) => ({content, chars: NO_LINE})))
+  for (const [i, row] of rows.entries()) {
+    table.push(i === 0 ? row : row.map((content) => ({content, chars: NO_LINE})))
+  }
+
   if (totals) table.push(totals)
   return table
     .toString()
@@ -230,13 +272,20 @@ function renderFrame({title, columns, head, rows, totals}: TableParts, {columns:
     .join('\n')
 }
 
-/** The characters of a color scheme, and a function that colours lines between rows. Bars are coloured already. */
+/**
+ * The characters of a color scheme, and a function that colours lines between rows. Bars are
+ * coloured already.
+ */
 function frameOf(scheme: string, hasColors: boolean) {
   const color = hasColors && COLORS.find((known) => known === scheme)
   // chalk would have to be loaded, and a table is rendered synchronously.
   const paint = (line: string) => (color ? styleText(color, line, {validateStream: false}) : line)
   const bar = paint(scheme === 'double' ? '║' : '│')
-  return {paint, chars: {...(scheme === 'double' ? DOUBLE : ROUNDED), left: bar, middle: bar, right: bar}}
+  return {
+    paint,
+    chars: {...(scheme === 'double' ? DOUBLE : ROUNDED), left: bar, middle: bar, right: bar},
+  }
 }
 
-const center = (text: string, width: number): string => ' '.repeat(Math.ceil((width - textWidth(text)) / 2)) + text
+const center = (text: string, width: number): string =>
+  ' '.repeat(Math.ceil((width - textWidth(text)) / 2)) + text

@@ -7,7 +7,8 @@ import {isTerminal} from './terminal.ts'
 /** The terminal at stdin, to set its mode. With Node, it is also read through this stream. */
 let device: ReadStream | undefined
 
-export const isTerminalDevice = (handle: unknown): boolean => handle !== undefined && handle === device
+export const isTerminalDevice = (handle: unknown): boolean =>
+  handle !== undefined && handle === device
 
 function openDevice(): ReadStream {
   device ??= new (process.getBuiltinModule('node:tty').ReadStream)(0).once('end', () => {
@@ -19,7 +20,11 @@ function openDevice(): ReadStream {
 /** Receives what the user types, and null at the end. */
 type Receive = (chunk: Uint8Array | null) => void
 
-/** Reads the terminal. @returns a function that stops, so that the next program gets all keys */
+/**
+ * Reads the terminal.
+ *
+ * @returns a function that stops, so that the next program gets all keys
+ */
 const readTerminal = (receive: Receive): (() => void) =>
   EXECUTABLE === 'bun' ? readWithBun(receive) : readWithNode(receive)
 
@@ -39,7 +44,10 @@ type Reading = {
   _readableState: {reading: boolean}
 }
 
-/** After `pause`, Node would read another key, which the next program needs. It stops process.stdin in the same way. */
+/**
+ * After `pause`, Node would read another key, which the next program needs. It stops process.stdin
+ * in the same way.
+ */
 function stopReading(stream: ReadStream): void {
   const {_handle: handle, _readableState: state} = stream as unknown as Reading
   if (!handle?.reading) return
@@ -59,9 +67,11 @@ function readWithBun(receive: Receive): () => void {
       if (done) break
     }
   }
+
   const end = () => {
     if (!isStopped) receive(null)
   }
+
   readAll().then(end, end)
   return () => {
     isStopped = true
@@ -72,7 +82,10 @@ function readWithBun(receive: Receive): () => void {
 /** The stream that reads the terminal now. */
 let reader: TerminalInput | undefined
 
-/** Reads what the user types. Only one of these streams reads at a time: resuming one pauses the other. */
+/**
+ * Reads what the user types. Only one of these streams reads at a time: resuming one pauses the
+ * other.
+ */
 export class TerminalInput extends Readable {
   readonly isTTY = true
   private readonly device = openDevice()
@@ -115,9 +128,14 @@ export class TerminalInput extends Readable {
   }
 }
 
-/** Since Node 22, and in Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command needs it. */
+/**
+ * Since Node 22, and in Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command
+ * needs it.
+ */
 const WITHOUT_CLOSING = {read, close: (_fd: number, done: () => void) => done()}
 
 /** A new stream for stdin, because one that was closed or read to its end cannot be reused. */
 export const newInput = (): Readable =>
-  isTerminal(0) ? new TerminalInput() : createReadStream('', {fd: 0, autoClose: false, fs: WITHOUT_CLOSING})
+  isTerminal(0)
+    ? new TerminalInput()
+    : createReadStream('', {fd: 0, autoClose: false, fs: WITHOUT_CLOSING})

@@ -18,7 +18,10 @@ export const isTerminal = (fd: 0 | 1 | 2): boolean =>
 function isDevice(fd: number): boolean {
   try {
     const status = fstatSync(fd)
-    return status.isCharacterDevice() && status.rdev !== statSync('/dev/null', {throwIfNoEntry: false})?.rdev
+    return (
+      status.isCharacterDevice() &&
+      status.rdev !== statSync('/dev/null', {throwIfNoEntry: false})?.rdev
+    )
   } catch {
     return false
   }
@@ -36,9 +39,10 @@ export const isOutputTerminal = () => isTerminal(1)
 export const isErrorTerminal = () => isTerminal(2)
 
 /**
- * Leaves the terminal as it is when the program ends. Node would restore the mode from the program's start, although
- * the shell, a pager or another command may have changed it since: then a shell no longer shows what is typed. Node
- * does this only for the files that it started with, so other descriptors of the same terminal replace them.
+ * Leaves the terminal as it is when the program ends. Node would restore the mode from the
+ * program's start, although the shell, a pager or another command may have changed it since: then a
+ * shell no longer shows what is typed. Node does this only for the files that it started with, so
+ * other descriptors of the same terminal replace them.
  */
 export function leaveTerminal(): void {
   if (isWindows) return
@@ -46,16 +50,19 @@ export function leaveTerminal(): void {
     const devices = readdirSync('/dev/fd').map(Number).filter(isDevice)
     const streams = devices.filter((fd) => fd > 2)
     if (devices.length === 0) return
-    // Fails without a controlling terminal; then no other program uses it either. If stdin is closed, this takes its
-    // descriptor.
+
+    // Fails without a controlling terminal; then no other program uses it either. If stdin is
+    // closed, this takes its descriptor.
     openSync('/dev/tty', 'r+')
     // The system would stop a background job that changes the mode.
     const inBackground = isBackground()
+
     for (const fd of devices.filter((device) => device <= 2)) {
       closeSync(fd)
       // Gets the lowest free descriptor, which is the same one.
       openSync(inBackground ? '/dev/null' : '/dev/tty', 'r+')
     }
+
     // After a prompt, Node also restores the mode that the terminal had before it.
     if (inBackground) for (const fd of streams) closeSync(fd)
   } catch {}
@@ -75,17 +82,24 @@ export const screen = (fd: 1 | 2): Screen => ({
 })
 
 /**
- * NO_COLOR (no-color.org) disables colours, FORCE_COLOR enables them; otherwise a terminal has them unless it is dumb.
+ * NO_COLOR (no-color.org) disables colours, FORCE_COLOR enables them; otherwise a terminal has them
+ * unless it is dumb.
  */
 export function hasColor(fd: 1 | 2): boolean {
   const {NO_COLOR, FORCE_COLOR, TERM} = process.env
   if (NO_COLOR) return false
-  return FORCE_COLOR ? FORCE_COLOR !== '0' && FORCE_COLOR !== 'false' : isTerminal(fd) && TERM !== 'dumb'
+  return FORCE_COLOR
+    ? FORCE_COLOR !== '0' && FORCE_COLOR !== 'false'
+    : isTerminal(fd) && TERM !== 'dumb'
 }
 
 /** 80 without a terminal. */
 export function columns(): number {
-  const size = isOutputTerminal() ? process.stdout.columns : isErrorTerminal() ? process.stderr.columns : undefined
+  const size = isOutputTerminal()
+    ? process.stdout.columns
+    : isErrorTerminal()
+      ? process.stderr.columns
+      : undefined
   return size || 80
 }
 

@@ -5,13 +5,21 @@ import {join, type Text} from './sanitize.ts'
 /** One round of a report. `notes` are shown below the text, or go to stderr with --json. */
 export type Round = {text: () => Text; result: unknown; notes: string[]}
 
-type Options = {interval: number; interrupt: AbortSignal; json: boolean; warn: (text: string) => unknown}
+type Options = {
+  interval: number
+  interrupt: AbortSignal
+  json: boolean
+  warn: (text: string) => unknown
+}
 
 /**
- * Repeats a report for --watch. Only the first round may fail: later, servers may restart. With --json, each round is a
- * line.
+ * Repeats a report for --watch. Only the first round may fail: later, servers may restart. With
+ * --json, each round is a line.
  */
-export async function watchReport(round: () => Promise<Round>, {interval, interrupt, json, warn}: Options) {
+export async function watchReport(
+  round: () => Promise<Round>,
+  {interval, interrupt, json, warn}: Options,
+) {
   let isFirst = true
   const next = async (): Promise<{text: () => Text; result: object}> => {
     try {
@@ -31,4 +39,5 @@ export async function watchReport(round: () => Promise<Round>, {interval, interr
 }
 
 /** Whether an error is a failure of a request, not a bug. */
-const isExpected = (error: unknown) => error instanceof CliError || describeError(error).exitCode !== ExitCode.Failed
+const isExpected = (error: unknown) =>
+  error instanceof CliError || describeError(error).exitCode !== ExitCode.Failed

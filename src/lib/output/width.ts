@@ -21,6 +21,8 @@ export function cut(text: string, width: number): string {
   if (textWidth(text) <= width) return text
   return text
     .split('\n')
-    .map((line) => (textWidth(line) <= width ? line : `${pieces(line, width - 1, textWidth).next().value ?? ''}…`))
+    .map((line) =>
+      textWidth(line) <= width ? line : `${pieces(line, width - 1, textWidth).next().value ?? ''}…`,
+    )
     .join('\n')
 }

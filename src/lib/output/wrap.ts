@@ -11,6 +11,7 @@ export function wrap(text: string, width: number, measure: Measure = length): st
     const lines: string[] = []
     let line = ''
     let used = 0
+
     for (const word of paragraph.split(' ').flatMap((word) => [...pieces(word, width, measure)])) {
       const length = measure(word)
       if (line && used + 1 + length > width) {
@@ -18,9 +19,11 @@ export function wrap(text: string, width: number, measure: Measure = length): st
         line = ''
         used = 0
       }
+
       used += length + (line ? 1 : 0)
       line += line ? ` ${word}` : word
     }
+
     return [...lines, line]
   })
 }
@@ -31,19 +34,25 @@ export function* pieces(text: string, width: number, measure: Measure): Generato
     yield text
     return
   }
+
   let piece = ''
   let used = 0
-  // Keep together a character with its accents and joiners, and the two letters of a flag (simplified from Unicode TR
-  // 29).
-  for (const [cluster] of text.matchAll(/\p{RI}{2}|\P{M}(?:[\p{M}\p{EMod}]|\u200d\P{M})*|\p{M}+/gsu)) {
+
+  // Keep together a character with its accents and joiners, and the two letters of a flag
+  // (simplified from Unicode TR 29).
+  for (const [cluster] of text.matchAll(
+    /\p{RI}{2}|\P{M}(?:[\p{M}\p{EMod}]|\u200d\P{M})*|\p{M}+/gsu,
+  )) {
     const length = measure(cluster)
     if (piece && used + length > width) {
       yield piece
       piece = ''
       used = 0
     }
+
     piece += cluster
     used += length
   }
+
   yield piece
 }

@@ -10,14 +10,18 @@ import {requestUrl, type Server} from '../wire/server.ts'
 
 /** A command that runs plugins. */
 export abstract class RunsPlugin extends NatsCommand {
-  /** Runs a program with the connection settings in its environment, and ends with its exit code. */
+  /**
+   * Runs a program with the connection settings in its environment, and ends with its exit code.
+   */
   protected async runPlugin(command: string[]): Promise<never> {
     const lost = Object.keys(this.globals).find((flag) => !PASSED.includes(flag))
-    if (lost)
+    if (lost) {
       throw new UsageError(
         `--${lost} has no effect on plugins`,
         'plugins get their settings from environment variables, and this flag has none: save it in a context, or use a flag of the plugin',
       )
+    }
+
     const settings = await withSecrets(await this.settings())
     const context = this.globals.context ?? process.env.NATS_CONTEXT ?? settings.context
     const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
@@ -42,16 +46,22 @@ const PASSED: string[] = [
   ...Object.entries(textSettings).flatMap(([flag, setting]) => ('env' in setting ? [flag] : [])),
 ]
 
-/** The variables with which a plugin connects to the same server. Undefined ones are removed from the environment. */
+/**
+ * The variables with which a plugin connects to the same server. Undefined ones are removed from
+ * the environment.
+ */
 function connectionVariables(settings: Settings): {[name: string]: string | undefined} {
   const variables: {[name: string]: string | undefined} = {}
   for (const [flag, setting] of Object.entries(textSettings)) {
     const value = settings[flag as 'user']?.value
     if ('env' in setting) variables[setting.env] = value
   }
+
   // A user without a password would be read as a token.
   if (!settings.password) variables.NATS_USER = undefined
-  variables.NATS_URL = settings.server.value.map((server) => urlWithLogin(settings, server)).join(',')
+  variables.NATS_URL = settings.server.value
+    .map((server) => urlWithLogin(settings, server))
+    .join(',')
   variables.NATS_TIMEOUT = goDuration(settings.timeout.value)
   return variables
 }
@@ -60,8 +70,12 @@ function connectionVariables(settings: Settings): {[name: string]: string | unde
 function urlWithLogin(settings: Settings, server: Server): string {
   const {user, password} = server
   const login = chooseLogin(settings, server)
-  const isUsed = password === undefined ? login.token === user : login.user === user && login.password === password
+  const isUsed =
+    password === undefined
+      ? login.token === user
+      : login.user === user && login.password === password
   if (user === undefined || !isUsed) return requestUrl(server)
+
   const secret = password === undefined ? '' : `:${encodeURIComponent(password)}`
   return requestUrl(server).replace('://', () => `://${encodeURIComponent(user)}${secret}@`)
 }

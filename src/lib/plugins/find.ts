@@ -35,14 +35,16 @@ export function nameFault(name: string, commands = NONE): string | undefined {
   return isCommand(name, commands) ? `${quote(name)} is a command of nats already` : undefined
 }
 
-export const registrationFile = (name: string): string => join(configFolder(), 'plugins', `${name}.json`)
+export const registrationFile = (name: string): string =>
+  join(configFolder(), 'plugins', `${name}.json`)
 
 /** The plugins that are commands, sorted by name. */
-export const listPlugins = (commands = NONE): Plugin[] => allPlugins(commands).filter(({hidden}) => !hidden)
+export const listPlugins = (commands = NONE): Plugin[] =>
+  allPlugins(commands).filter(({hidden}) => !hidden)
 
 /**
- * All plugins, sorted by name, with those that a newer command hides. Registered ones take precedence over PATH, and
- * earlier folders over later ones.
+ * All plugins, sorted by name, with those that a newer command hides. Registered ones take
+ * precedence over PATH, and earlier folders over later ones.
  */
 export function allPlugins(commands = NONE): Plugin[] {
   const plugins = new Map<string, Plugin>()
@@ -58,10 +60,15 @@ export function allPlugins(commands = NONE): Plugin[] {
 /** Skips relative folders: commands must not depend on the working directory. */
 const searchPath = () => (process.env.PATH ?? '').split(delimiter).filter(isAbsolute)
 
-/** Returns the name of a program in PATH, or the full path of another program; undefined if it is not executable. */
+/**
+ * Returns the name of a program in PATH, or the full path of another program; undefined if it is
+ * not executable.
+ */
 export function locate(command: string): string | undefined {
   const isCommandIn = (folder: string) =>
-    filesIn(folder).some((file) => [file, typedName(file)].includes(command) && isExecutable(join(folder, file)))
+    filesIn(folder).some(
+      (file) => [file, typedName(file)].includes(command) && isExecutable(join(folder, file)),
+    )
   if (basename(command) === command && searchPath().some(isCommandIn)) return command
   const path = resolve(command)
   return isExecutable(path) ? path : undefined
@@ -80,7 +87,9 @@ function readRegistration(file: string): Found[] {
   const name = basename(file, '.json')
   try {
     const {command, summary} = JSON.parse(readFileSync(registrationFile(name), 'utf8'))
-    return typeof command === 'string' ? [{name, command, summary: String(summary ?? ''), registered: true}] : []
+    return typeof command === 'string'
+      ? [{name, command, summary: String(summary ?? ''), registered: true}]
+      : []
   } catch {
     return []
   }
@@ -95,8 +104,15 @@ const inFolder = (folder: string): Found[] =>
       return name && isExecutable(command) ? [{name, command, summary: '', registered: false}] : []
     })
 
-/** The name that runs a file: on Windows, without an extension in PATHEXT. Undefined for other files there. */
-export function typedName(file: string, windows = isWindows, extensions = process.env.PATHEXT): string | undefined {
+/**
+ * The name that runs a file: on Windows, without an extension in PATHEXT. Undefined for other files
+ * there.
+ */
+export function typedName(
+  file: string,
+  windows = isWindows,
+  extensions = process.env.PATHEXT,
+): string | undefined {
   if (!windows) return file
   const known = (extensions || '.COM;.EXE;.BAT;.CMD').toLowerCase().split(';')
   const extension = known.find((one) => one && file.toLowerCase().endsWith(one))

@@ -33,8 +33,8 @@ type BatchOptions = {
 }
 
 /**
- * Publishes all messages as an atomic batch (ADR-50). The last message commits the batch: it is sent only after the
- * whole input was read and all other messages were accepted.
+ * Publishes all messages as an atomic batch (ADR-50). The last message commits the batch: it is
+ * sent only after the whole input was read and all other messages were accepted.
  *
  * @throws CliError if nothing was stored, or it is unknown whether the batch was
  */
@@ -48,6 +48,7 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
   let committed = false
   let sent = 0
   let waiting: NumberedOutgoing | undefined
+
   const publisher = new StreamPublisher<NumberedOutgoing>(api, {
     retry: () => sent <= 1,
     signal: ended,
@@ -59,30 +60,40 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
       stop.abort()
     },
   })
+
   const send = async (item: NumberedOutgoing, commit: HeaderList) => {
     if (publisher.full) await publisher.ready()
     if (ended.aborted) return
+
     const own = (complete(item.headers) ?? []).filter(
       ([name]) => !OF_BATCH.test(name) && (sent === 0 || !ONLY_FIRST.test(name)),
     )
-    const place: HeaderList = [['Nats-Batch-Id', id], ['Nats-Batch-Sequence', String(++sent)], ...commit]
+    const place: HeaderList = [
+      ['Nats-Batch-Id', id],
+      ['Nats-Batch-Sequence', String(++sent)],
+      ...commit,
+    ]
     publisher.send({...item, headers: [...own, ...place]})
     onSent(item)
+
     // A server with too many batches refuses the first message, which can then be sent again.
     if (sent === 1) await publisher.answeredAll()
   }
+
   try {
     const input = composer.bodies(() => openStdin(ended), api.connection.info!.max_payload)
     for await (const message of readAhead(input, options)) {
       if (waiting) await send(waiting, [])
       waiting = message
     }
+
     if (!waiting) throw new CliError('no messages to publish in atomic batch')
     await publisher.answeredAll()
     if (!ended.aborted) {
       committed = true
       await send(waiting, COMMIT)
     }
+
     await publisher.answeredAll()
     if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
   } catch (error) {
@@ -90,17 +101,25 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
   } finally {
     publisher.close()
   }
+
   signal.throwIfAborted()
   if (refusals.count > 0) throw nothingStored(refusals.stopped(0), committed)
-  if (!ack) throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
+  if (!ack) {
+    throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
+  }
+
   return {id, messages: sent, ack}
 }
 
-/** Collects the messages until the input ends, because servers abandon a batch after ten seconds without a message. */
+/**
+ * Collects the messages until the input ends, because servers abandon a batch after ten seconds
+ * without a message.
+ */
 async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, count}: BatchOptions) {
   let kept: NumberedOutgoing[] = []
   let bytes = 0
   let isSending = false
+
   for await (const bodies of input) {
     for (const message of composer.messages(bodies, count)) {
       kept.push(message)
@@ -111,15 +130,20 @@ async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, coun
       kept = []
     }
   }
+
   yield* kept
 }
 
 /** The error of a batch. Nothing is stored, unless only the response to the commit is missing. */
 function nothingStored(error: unknown, committed = false): unknown {
   if (!(error instanceof CliError)) return error
+
   const {cause, exitCode} = error
   const unknown = cause instanceof UnknownOutcomeError
-  if (unknown && committed) return new CliError(`the whole batch: ${cause.message}`, {exitCode, cause})
+  if (unknown && committed) {
+    return new CliError(`the whole batch: ${cause.message}`, {exitCode, cause})
+  }
+
   const message = unknown ? error.message.replace(cause.message, cause.why) : error.message
   return new CliError(`${message}; nothing of the batch is stored`, {
     exitCode,

@@ -34,7 +34,9 @@ type PublishAllOptions = {
 
 const RECONNECT_POLL_MS = 50
 
-/** Publishes messages, and counts those that the server confirmed by answering a PING after them. */
+/**
+ * Publishes messages, and counts those that the server confirmed by answering a PING after them.
+ */
 export class Publisher {
   /** Confirmed messages, and the size of their bodies. */
   messages = 0
@@ -73,14 +75,19 @@ export class Publisher {
               await this.settle()
               await delay(wait, signal)
             }
+
             this.publish(message, composer)
             // Without waiting, nats.js sends many messages in one write.
-            if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) await this.settle()
+            if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) {
+              await this.settle()
+            }
+
             progress?.update(this.messages)
           }
           await this.settle()
         }
       }
+
       signal.throwIfAborted()
       if (this.lost > 0) {
         const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
@@ -101,7 +108,11 @@ export class Publisher {
     } catch (error) {
       throw composer.inPlace(error, message.number)
     }
-    this.nc.publish(message.subject, message.data, {headers: encodedHeaders(block), reply: this.options.reply})
+
+    this.nc.publish(message.subject, message.data, {
+      headers: encodedHeaders(block),
+      reply: this.options.reply,
+    })
     this.waiting.push(message)
     this.waitingBytes += message.data.length
   }
@@ -113,10 +124,12 @@ export class Publisher {
    */
   private async settle(): Promise<void> {
     if (this.waiting.length === 0) return
+
     const sent = this.waiting
     const sentBytes = this.waitingBytes
     this.waiting = []
     this.waitingBytes = 0
+
     try {
       await this.confirm()
     } catch (error) {
@@ -125,6 +138,7 @@ export class Publisher {
       this.lost += sent.length
       return this.options.onLost(sent.length)
     }
+
     this.messages += sent.length
     this.bytes += sentBytes
     if (this.options.onConfirmed) for (const message of sent) this.options.onConfirmed(message)
@@ -145,7 +159,12 @@ export class Publisher {
   }
 
   /** Sends the same message `count` times, as fast as possible. */
-  private async flood(message: Outgoing, count: number, signal: AbortSignal, progress?: PublishAllOptions['progress']) {
+  private async flood(
+    message: Outgoing,
+    count: number,
+    signal: AbortSignal,
+    progress?: PublishAllOptions['progress'],
+  ) {
     const {subject, data} = message
     const headers = createHeaderBlock(message, this.limit)
     const operation = frame({subject, reply: this.options.reply, headers, data})

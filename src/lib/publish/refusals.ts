@@ -37,7 +37,9 @@ export class Refusals {
     list.sort((a, b) => a.numbers[0]! - b.numbers[0]!)
     return list.map(({error, numbers}) => {
       const [outcome, why] =
-        error instanceof UnknownOutcomeError ? ['May or may not be stored', error.why] : ['Not stored', error.message]
+        error instanceof UnknownOutcomeError
+          ? ['May or may not be stored', error.why]
+          : ['Not stored', error.message]
       return `${outcome}: ${this.unit}${numbers.length > 1 ? 's' : ''} ${ranges(numbers)}: ${why}`
     })
   }
@@ -45,7 +47,8 @@ export class Refusals {
   /** The error after stopping at the first refusal. */
   stopped(stored: number): CliError {
     const {error, number: at} = this.first!
-    const exitCode = stored > 0 && error.exitCode <= ExitCode.Usage ? ExitCode.Partial : error.exitCode
+    const exitCode =
+      stored > 0 && error.exitCode <= ExitCode.Usage ? ExitCode.Partial : error.exitCode
     return new CliError(this.text(at, error), {exitCode, hint: error.hint, cause: error})
   }
 
@@ -72,5 +75,8 @@ function ranges(numbers: number[]): string {
     if (open && at <= open[1] + 1) open[1] = at
     else parts.push([at, at])
   }
-  return parts.map(([from, to]) => (from === to ? number(from) : `${number(from)}-${number(to)}`)).join(', ')
+
+  return parts
+    .map(([from, to]) => (from === to ? number(from) : `${number(from)}-${number(to)}`))
+    .join(', ')
 }

@@ -12,7 +12,13 @@ import {openStdin} from '../message/stdin.ts'
 import {clock, counted, duration, number} from '../output/human.ts'
 import {Progress} from '../output/progress.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
-import {MAX_LOGGED_MESSAGES, type PublishFlags, publishNeeds, waitBefore, withSchedule} from './flags.ts'
+import {
+  MAX_LOGGED_MESSAGES,
+  type PublishFlags,
+  publishNeeds,
+  waitBefore,
+  withSchedule,
+} from './flags.ts'
 import {Refusals, type Unit} from './refusals.ts'
 
 /** The JSON of a message: its acknowledgement, or why it is not stored. */
@@ -47,6 +53,7 @@ export async function store(
   await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
   if (composer.fromStdin && !flags.quiet) voice.notice('Reading payload from STDIN')
   if (!flags.atomic) return new StoreRun(api, composer, flags, voice, signal).run()
+
   let sent = 0
   const {id, messages, ack} = await publishBatch(api, {
     composer,
@@ -55,15 +62,17 @@ export async function store(
     signal,
     complete: (headers) => withSchedule(headers, flags, Date.now()),
     onSent({data, subject}: Outgoing) {
-      if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES)
+      if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
         voice.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
+      }
     },
   })
   voice.emit?.({...acknowledgement(ack), batch: id, count: messages})
   if (!flags.quiet) voice.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
 }
 
-const unitOf = (composer: Composer, {count}: PublishFlags): Unit => composer.unit ?? (count > 1 ? 'message' : undefined)
+const unitOf = (composer: Composer, {count}: PublishFlags): Unit =>
+  composer.unit ?? (count > 1 ? 'message' : undefined)
 
 /** Publishes all messages of a command line, with many in flight. */
 class StoreRun {
@@ -87,7 +96,13 @@ class StoreRun {
   /** Status lines that are printed together. */
   private lines: string[] = []
 
-  constructor(api: JetStreamApi, composer: Composer, flags: PublishFlags, voice: Voice, signal: AbortSignal) {
+  constructor(
+    api: JetStreamApi,
+    composer: Composer,
+    flags: PublishFlags,
+    voice: Voice,
+    signal: AbortSignal,
+  ) {
     this.composer = composer
     this.flags = flags
     this.voice = voice
@@ -97,6 +112,7 @@ class StoreRun {
     this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = api.connection.info!.max_payload
+
     this.publisher = new StreamPublisher(api, {
       signal,
       outOfOrder: flags['keep-going'] === true,
@@ -109,6 +125,7 @@ class StoreRun {
   async run(): Promise<void> {
     const {signal, publisher} = this
     const started = performance.now()
+
     let failure: unknown
     try {
       await this.send()
@@ -116,14 +133,17 @@ class StoreRun {
       // After a refusal, the end of the input is not an error.
       if (!this.stop.signal.aborted) failure = error
     }
+
     await publisher.answeredAll()
     if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
     this.printLines()
     publisher.close()
     this.progress?.finish()
     this.checkStored(failure)
-    if (this.stored > MAX_LOGGED_MESSAGES && !this.flags.quiet)
+
+    if (this.stored > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
       this.voice.notice(this.summary(performance.now() - started))
+    }
   }
 
   private async send(): Promise<void> {
@@ -133,12 +153,14 @@ class StoreRun {
     const waitFor = waitBefore(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
+
     for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
       for (const message of composer.messages(bodies, flags.count, skip)) {
         const wait = waitFor(message)
         if (wait > 0) await delay(wait, ended)
         if (publisher.full) await publisher.ready()
         if (ended.aborted) return
+
         message.headers = withSchedule(message.headers, flags, Date.now())
         publisher.send(message)
         if (isOneByOne) await publisher.answeredAll()
@@ -148,7 +170,10 @@ class StoreRun {
     }
   }
 
-  /** @param ack undefined for a message of a batch (by its headers), which is stored when the batch is committed */
+  /**
+   * @param ack undefined for a message of a batch (by its headers), which is stored when the batch
+   *   is committed
+   */
   private onStored(item: NumberedOutgoing, ack: PubAck | undefined): void {
     const {subject, data, headers} = item
     this.stored++
@@ -171,6 +196,7 @@ class StoreRun {
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
     const description = cause instanceof ApiError ? cause.description : error.message
     this.voice.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
+
     if (!flags['keep-going']) this.stop.abort()
     else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
   }
@@ -182,22 +208,36 @@ class StoreRun {
     this.voice.notice(text)
   }
 
-  /** Warns about everything that is not stored, or may not be. @throws CliError if there is any */
+  /**
+   * Warns about everything that is not stored, or may not be.
+   *
+   * @throws CliError if there is any
+   */
   private checkStored(failure: unknown): void {
     const {refusals, stored, signal, flags, unit} = this
     const {warn} = this.voice
     const {pending, late} = this.publisher
     const isFailed = refusals.count > 0
-    if (late > 0) warn(`Out of order: ${counted(late, 'message')}, sent again after later ones were stored`)
+
+    if (late > 0) {
+      warn(`Out of order: ${counted(late, 'message')}, sent again after later ones were stored`)
+    }
+
     if (!isFailed && !failure && !signal.aborted) return
-    if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure)))
+    if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {
       for (const text of refusals.list()) warn(text)
+    }
+
     const after =
       flags['keep-going'] || this.storedAfter === 0
         ? ''
         : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first!.number)}`
     if (stored > 0 || signal.aborted) warn(`Stored ${counted(stored, 'message')}${after}`)
-    if (pending > 0) warn(`Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`)
+
+    if (pending > 0) {
+      warn(`Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`)
+    }
+
     signal.throwIfAborted()
     if (isFailed && !flags['keep-going']) throw refusals.stopped(stored)
     throw failure ?? refusals.partly(stored)
@@ -207,7 +247,9 @@ class StoreRun {
   private summary(elapsed: number): string {
     const {stored, duplicates, streams} = this
     const rate = number(Math.round((stored / elapsed) * 1000))
-    const where = [...streams].map(([stream, seq]) => ` Stream: ${stream} Sequence: ${seq}`).join('')
+    const where = [...streams]
+      .map(([stream, seq]) => ` Stream: ${stream} Sequence: ${seq}`)
+      .join('')
     const known = duplicates > 0 ? ` Duplicates: ${number(duplicates)}` : ''
     return `Stored ${counted(stored, 'message')} in ${duration(elapsed)}; ${rate}/s.${where}${known}`
   }

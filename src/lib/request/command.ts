@@ -21,11 +21,15 @@ export const requestFlags = {
   translate: Flags.string({
     ...emptyIsNone,
     helpValue: 'COMMAND',
-    summary: 'Put each body through a program, without a shell; {{Subject}} in its arguments is the subject',
+    summary:
+      'Put each body through a program, without a shell; {{Subject}} in its arguments is the subject',
   }),
   ...encodeFlags,
   ...decodeFlags,
-  'reply-schema': repeatable('FILE[:MESSAGE]', 'Schema of the replies, if it is not that of the request'),
+  'reply-schema': repeatable(
+    'FILE[:MESSAGE]',
+    'Schema of the replies, if it is not that of the request',
+  ),
   'send-on': Flags.string({
     options: ['newline', 'eof'],
     default: 'eof',
@@ -40,7 +44,13 @@ export const requestFlags = {
 
 type RequestFlags = Given<typeof requestFlags>
 
-type Requests = {composer: Composer; translation?: Translation; decoder?: Decoder; count: number; raw?: boolean}
+type Requests = {
+  composer: Composer
+  translation?: Translation
+  decoder?: Decoder
+  count: number
+  raw?: boolean
+}
 
 export type ExchangeOptions = RequestOptions & {
   /** Replaces the subject of the requests. */
@@ -53,10 +63,20 @@ export type ExchangeOptions = RequestOptions & {
 
 /** Base class of commands that send requests and print the replies. */
 export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: number}> {
-  static override contradictions: Contradictions<typeof requestFlags>[] = [{translate: ['decode', 'reply-schema']}]
+  static override contradictions: Contradictions<typeof requestFlags>[] = [
+    {translate: ['decode', 'reply-schema']},
+  ]
 
-  /** Reads the command line. @throws UsageError */
-  protected async requestsOf(subject: string, body: string | undefined, flags: RequestFlags): Promise<Requests> {
+  /**
+   * Reads the command line.
+   *
+   * @throws UsageError
+   */
+  protected async requestsOf(
+    subject: string,
+    body: string | undefined,
+    flags: RequestFlags,
+  ): Promise<Requests> {
     const {header, templates, translate, count = 1, raw} = flags
     const composer = new Composer({
       subject,
@@ -68,12 +88,20 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       // Without --encode, the schema is for the replies.
       encoder: flags.encode === undefined ? undefined : await this.encoder(flags),
     })
-    if (translate !== undefined) return {composer, translation: new Translation(translate), count, raw}
-    const {decoder} = await this.printing({...flags, schema: await chooseReplySchemas(flags)}, 'message')
+    if (translate !== undefined) {
+      return {composer, translation: new Translation(translate), count, raw}
+    }
+
+    const {decoder} = await this.printing(
+      {...flags, schema: await chooseReplySchemas(flags)},
+      'message',
+    )
     return {composer, decoder, count, raw}
   }
 
-  /** @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed */
+  /**
+   * @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed
+   */
   protected async exchange(requests: Requests, options: ExchangeOptions): Promise<void> {
     const {composer, translation, decoder, count, raw} = requests
     const {subject, wait = true, fault} = options
@@ -83,15 +111,18 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     let untranslated = 0
     const incomplete: IncompleteAnswer[] = []
     if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
+
     for await (const bodies of composer.bodies(openStdin, nc.info!.max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         const request = {...composed, subject: subject ?? composed.subject}
         sent++
         if (!raw) this.notice(`Sending request on "${request.subject}"`)
+
         if (!wait) {
           await requester.send(request)
           continue
         }
+
         try {
           let wrong: IncompleteAnswer | undefined
           for await (const reply of requester.request(request, options)) {
@@ -103,19 +134,25 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
           if (wrong) throw wrong
         } catch (error) {
           const isOnly = composer.single && count === 1
-          if (isOnly || !(error instanceof IncompleteAnswer)) throw composer.inPlace(error, request.number)
+          if (isOnly || !(error instanceof IncompleteAnswer)) {
+            throw composer.inPlace(error, request.number)
+          }
           incomplete.push(error)
           this.warn(error.message)
         }
       }
     }
+
     if (incomplete.length > 0) {
       const how = fault ? 'with an error' : 'not in full'
       const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
       throw new CliError(message, {exitCode: ExitCode.Partial, hint: incomplete[0]!.hint})
     }
+
     decoder?.finish()
-    if (untranslated > 0) throw new CliError(`--translate failed for ${untranslated} of the replies`)
+    if (untranslated > 0) {
+      throw new CliError(`--translate failed for ${untranslated} of the replies`)
+    }
   }
 
   /** Replaces the body with the output of the program. Returns false if it fails. */
@@ -131,12 +168,18 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       this.notice(`Received with rtt ${goDuration(rtt)}`)
       for (const line of headerLines(message.headers ?? [])) this.notice(line)
     }
-    if (this.jsonOutput) write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
-    else this.log(renderBody(message.data, {raw}))
+    if (this.jsonOutput) {
+      write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
+    } else {
+      this.log(renderBody(message.data, {raw}))
+    }
   }
 }
 
-/** Of two schemas that are for all messages, the first is for the request, and the second for the replies. */
+/**
+ * Of two schemas that are for all messages, the first is for the request, and the second for the
+ * replies.
+ */
 async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
   const {encode, decode, schema, 'reply-schema': ofReplies} = flags
   if (ofReplies || encode === undefined || !schema) return ofReplies ?? schema

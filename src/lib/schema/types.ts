@@ -4,12 +4,14 @@ import schemas from './schemas.json'
 type Schema = {[keyword: string]: unknown}
 
 /**
- * The schemas of messages by their types, and of shared parts by their names in TypeScript. scripts/schemas.ts
- * generates them.
+ * The schemas of messages by their types, and of shared parts by their names in TypeScript.
+ * scripts/schemas.ts generates them.
  */
 const SCHEMAS: {[name: string]: Schema} = schemas
 
-export const messageTypes: string[] = Object.keys(SCHEMAS).filter((name) => name.startsWith('io.nats.'))
+export const messageTypes: string[] = Object.keys(SCHEMAS).filter((name) =>
+  name.startsWith('io.nats.'),
+)
 
 /** Finds a type by its full name or its last part, such as `stream_create_request`. */
 export const findType = (name: string): string | undefined =>
@@ -23,8 +25,8 @@ export function suggestType(name: string): string {
 }
 
 /**
- * Returns a schema with all its references. Messages of servers may have unknown fields; requests and configurations
- * may not, because servers ignore such fields or reject the request.
+ * Returns a schema with all its references. Messages of servers may have unknown fields; requests
+ * and configurations may not, because servers ignore such fields or reject the request.
  */
 export function loadSchema(type: string): Schema {
   const schema = SCHEMAS[type]!
@@ -36,11 +38,15 @@ export function loadSchema(type: string): Schema {
       include(JSON.stringify(SCHEMAS[name!]))
     }
   }
+
   include(JSON.stringify(schema))
   const $schema = 'https://json-schema.org/draft/2020-12/schema'
   const whole = {$schema, ...schema, ...(Object.keys($defs).length > 0 ? {$defs} : {})}
   if (!/_(request|configuration)$/.test(type)) return whole
+
   return JSON.parse(JSON.stringify(whole), (_, value: Schema | null) =>
-    value?.properties && !value.additionalProperties ? {...value, additionalProperties: false} : value,
+    value?.properties && !value.additionalProperties
+      ? {...value, additionalProperties: false}
+      : value,
   )
 }

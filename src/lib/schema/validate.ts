@@ -7,7 +7,10 @@ import {cut} from '../base/secrets.ts'
 import {counted} from '../output/human.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
 
-/** Larger messages, in characters of JSON, can have more faults than fit in memory, so only the first is reported. */
+/**
+ * Larger messages, in characters of JSON, can have more faults than fit in memory, so only the
+ * first is reported.
+ */
 const MAX_SIZE_FOR_ALL_FAULTS = 2 ** 20
 
 /** Lists the faults of a message as `/path/to/field: fault`. An unknown type is a fault as well. */
@@ -28,6 +31,7 @@ function validatorOf(type: string, allErrors: boolean): ValidateFunction {
   const key = `${type} ${allErrors}`
   const known = validators.get(key)
   if (known) return known
+
   const ajv = new Ajv({allErrors, verbose: true, strict: false})
   addFormats.default(ajv, ['date-time'])
   const validate = ajv.compile(loadSchema(type))
@@ -35,11 +39,20 @@ function validatorOf(type: string, allErrors: boolean): ValidateFunction {
   return validate
 }
 
-/** Omits errors about the other branches of a choice: each message may also be null, or an error. */
+/**
+ * Omits errors about the other branches of a choice: each message may also be null, or an error.
+ */
 const isPlain = ({keyword, params}: ErrorObject) =>
   keyword !== 'if' && keyword !== 'anyOf' && !(keyword === 'type' && params.type === 'null')
 
-function describe({keyword, instancePath: path, params, message, parentSchema, data}: ErrorObject): string {
+function describe({
+  keyword,
+  instancePath: path,
+  params,
+  message,
+  parentSchema,
+  data,
+}: ErrorObject): string {
   const but = `but is ${cut(JSON.stringify(data), 60)}`
   switch (keyword) {
     case 'required':
@@ -63,6 +76,10 @@ function describe({keyword, instancePath: path, params, message, parentSchema, d
 export const renderFaults = (name: string, faults: string[]): string =>
   `Validation errors in ${name}:\n${faults.map((fault) => `\n  ${fault}`).join('')}`
 
-/** The error after the faults were printed. @param result the output with --json */
+/**
+ * The error after the faults were printed.
+ *
+ * @param result the output with --json
+ */
 export const notValid = (name: string, faults: string[], result: unknown): CliError =>
   new CliError(`${name} is not valid: ${counted(faults.length, 'fault')}`, {result})

@@ -24,15 +24,29 @@ type Traffic = Record<'sent' | 'received', Numbers<'msgs' | 'bytes'>>
 type Subscription = Texts<'subject' | 'sid'> &
   Numbers<'msgs' | 'cid'> &
   Partial<Texts<'account' | 'account_tag' | 'qgroup'> & Numbers<'max'>>
-type Subscriptions = {subscriptions: Integer; subscriptions_list?: string[]; subscriptions_list_detail?: Subscription[]}
+type Subscriptions = {
+  subscriptions: Integer
+  subscriptions_list?: string[]
+  subscriptions_list_detail?: Subscription[]
+}
 
 export type Connection = Counters &
   Subscriptions &
   Numbers<'cid' | 'port' | 'pending_bytes'> &
   Texts<'ip' | 'start' | 'last_activity' | 'uptime' | 'idle'> &
   Partial<
-    Texts<'kind' | 'type' | 'stop' | 'reason' | 'rtt' | 'name' | 'lang' | 'version' | 'mqtt_client'> &
-      Texts<'tls_version' | 'tls_cipher_suite' | 'authorized_user' | 'account' | 'jwt' | 'issuer_key' | 'name_tag'> & {
+    Texts<
+      'kind' | 'type' | 'stop' | 'reason' | 'rtt' | 'name' | 'lang' | 'version' | 'mqtt_client'
+    > &
+      Texts<
+        | 'tls_version'
+        | 'tls_cipher_suite'
+        | 'authorized_user'
+        | 'account'
+        | 'jwt'
+        | 'issuer_key'
+        | 'name_tag'
+      > & {
         stalls: Integer
         tls_peer_certs: Partial<Texts<'subject' | 'spki_sha256' | 'cert_sha256'>>[]
         tls_first: boolean
@@ -43,7 +57,9 @@ export type Connection = Counters &
 
 export type Connz = Page & {num_connections: number; connections: Connection[]}
 
-type SublistStats = Numbers<'num_subscriptions' | 'num_cache' | 'num_inserts' | 'num_removes' | 'num_matches'> &
+type SublistStats = Numbers<
+  'num_subscriptions' | 'num_cache' | 'num_inserts' | 'num_removes' | 'num_matches'
+> &
   Numbers<'cache_hit_rate' | 'max_fanout' | 'avg_fanout'>
 
 export type Subsz = Page & SublistStats & {subscriptions_list?: Subscription[]}
@@ -69,7 +85,9 @@ type Import = Export &
     }
   >
 
-export type Account = {account_name: string} & Switches<'expired' | 'complete' | 'jetstream_enabled'> &
+export type Account = {account_name: string} & Switches<
+  'expired' | 'complete' | 'jetstream_enabled'
+> &
   Numbers<'leafnode_connections' | 'client_connections' | 'subscriptions'> &
   Partial<
     Texts<'update_time' | 'jwt' | 'issuer_key' | 'name_tag'> & {
@@ -84,7 +102,11 @@ export type Account = {account_name: string} & Switches<'expired' | 'complete' |
     }
   >
 
-export type Accountz = Sender & {system_account?: string; accounts?: string[]; account_detail?: Account}
+export type Accountz = Sender & {
+  system_account?: string
+  accounts?: string[]
+  account_detail?: Account
+}
 
 type Interest = Texts<'name' | 'interest_mode'> &
   Partial<Numbers<'no_interest_count' | 'interest_only_threshold' | 'num_subs' | 'num_queue_subs'>>
@@ -105,7 +127,9 @@ export type Healthz = {
 
 export type Ipqueuesz = ByName<{pending: Integer; in_progress?: Integer}>
 
-type Usage = Numbers<'memory' | 'storage' | 'reserved_memory' | 'reserved_storage' | 'accounts' | 'ha_assets'> & {
+type Usage = Numbers<
+  'memory' | 'storage' | 'reserved_memory' | 'reserved_storage' | 'accounts' | 'ha_assets'
+> & {
   api: Numbers<'total' | 'errors'> & Partial<Numbers<'level' | 'inflight'>>
 }
 type JetStreamConfig = Numbers<'max_memory' | 'max_storage'> &
@@ -114,16 +138,35 @@ type JetStreamConfig = Numbers<'max_memory' | 'max_storage'> &
       Switches<'sync_always' | 'compress_ok' | 'strict'> & {sync_interval: Integer}
   >
 type JetStreamLimits = Partial<
-  Numbers<'max_request_batch' | 'max_ack_pending' | 'max_ha_assets' | 'duplicates' | 'default_max_consumers'> &
-    Numbers<'max_batch_inflight_per_stream' | 'max_batch_inflight_total' | 'max_batch_size' | 'max_batch_timeout'>
+  Numbers<
+    | 'max_request_batch'
+    | 'max_ack_pending'
+    | 'max_ha_assets'
+    | 'duplicates'
+    | 'default_max_consumers'
+  > &
+    Numbers<
+      | 'max_batch_inflight_per_stream'
+      | 'max_batch_inflight_total'
+      | 'max_batch_size'
+      | 'max_batch_timeout'
+    >
 >
-type MetaPeer = Texts<'name' | 'peer'> & {current: boolean; offline?: boolean; active: Integer; lag?: Integer}
+type MetaPeer = Texts<'name' | 'peer'> & {
+  current: boolean
+  offline?: boolean
+  active: Integer
+  lag?: Integer
+}
 type MetaGroup = Numbers<'cluster_size' | 'pending'> &
   Partial<
     Texts<'name' | 'leader' | 'peer'> &
       Numbers<'quorum_needed' | 'pending_requests' | 'pending_infos'> & {
         replicas: MetaPeer[]
-        snapshot: Numbers<'pending_entries' | 'pending_size'> & {last_time?: string; last_duration?: Integer}
+        snapshot: Numbers<'pending_entries' | 'pending_size'> & {
+          last_time?: string
+          last_duration?: Integer
+        }
       }
   >
 
@@ -166,7 +209,8 @@ type RaftGroup = Texts<'id' | 'state' | 'traffic_account'> &
   Numbers<'ipq_proposal_len' | 'ipq_entry_len' | 'ipq_resp_len' | 'ipq_apply_len'> &
   Switches<'ever_had_leader' | 'system_account'> &
   Partial<
-    Texts<'leader' | 'leader_since' | 'voted_for' | 'wal_error'> & Switches<'observer' | 'paused' | 'catching_up'>
+    Texts<'leader' | 'leader_since' | 'voted_for' | 'wal_error'> &
+      Switches<'observer' | 'paused' | 'catching_up'>
   > & {wal: StreamState; peers: ByName<RaftPeer>}
 
 /** Raft groups by account and name. */
@@ -182,18 +226,34 @@ type Route = Counters &
   Switches<'did_solicit' | 'is_configured'> &
   Partial<Texts<'rtt' | 'account' | 'compression'>>
 
-export type Routez = Sender & Permissions & {server_name: string; num_routes: number; routes: Route[]}
+export type Routez = Sender &
+  Permissions & {server_name: string; num_routes: number; routes: Route[]}
 
 type ByKind = Numbers<'clients' | 'routes' | 'gateways' | 'leafs'>
 
 export type Statsz = Traffic &
-  Numbers<'mem' | 'cores' | 'cpu' | 'connections' | 'total_connections' | 'active_accounts' | 'subscriptions'> &
+  Numbers<
+    | 'mem'
+    | 'cores'
+    | 'cpu'
+    | 'connections'
+    | 'total_connections'
+    | 'active_accounts'
+    | 'subscriptions'
+  > &
   Numbers<'slow_consumers'> & {start: string} & Partial<
-    Numbers<'gomaxprocs' | 'gomemlimit' | 'stalled_clients' | 'stale_connections' | 'active_servers'> &
+    Numbers<
+      'gomaxprocs' | 'gomemlimit' | 'stalled_clients' | 'stale_connections' | 'active_servers'
+    > &
       Record<'sent_to_clients' | 'received_from_clients', Traffic['sent']> &
       Record<'slow_consumer_stats' | 'stale_connection_stats', ByKind> & {
         routes: (Traffic & {rid: Integer; name?: string; pending: number})[]
         gateways: (Traffic & {gwid: Integer; name: string; inbound_connections: number})[]
-        jetstream: {config?: JetStreamConfig; stats?: Usage; meta?: MetaGroup; limits?: JetStreamLimits}
+        jetstream: {
+          config?: JetStreamConfig
+          stats?: Usage
+          meta?: MetaGroup
+          limits?: JetStreamLimits
+        }
       }
   >

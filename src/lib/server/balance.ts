@@ -8,14 +8,24 @@ import {commandServer} from '../system/requests.ts'
 import type {Servers} from '../system/servers.ts'
 
 /** Only connections on `server` that were `idle` for this time (ms) are closed. */
-type Criteria = {cluster?: string; server?: string; account?: string; subject?: string; kinds: string[]; idle: number}
+type Criteria = {
+  cluster?: string
+  server?: string
+  account?: string
+  subject?: string
+  kinds: string[]
+  idle: number
+}
 
 /** `age` and `idle` are in milliseconds. */
 type Connection = {cid: Integer; age: number; idle: number}
 /** The number of connections of a server, and those that may be closed. */
 export type ServerLoad = {server: ServerInfo; count: number; closable: Connection[]}
 
-/** Servers up to this share above the mean are not changed, because clients notice a closed connection. */
+/**
+ * Servers up to this share above the mean are not changed, because clients notice a closed
+ * connection.
+ */
 const TOLERANCE = 0.1
 const POLL_MS = 250
 const CONNECTION = {...texts('kind', 'last_activity', 'start'), ...integers('cid')}
@@ -25,13 +35,15 @@ type Balancing = {servers: Servers; nc: NatsConnection; choice: Criteria; timeou
 /**
  * Selects connections to close: their clients reconnect to other servers.
  *
- * @param elapsed the time (ms) since balancing began: younger connections have reconnected, and are closed first
+ * @param elapsed the time (ms) since balancing began: younger connections have reconnected, and are
+ *   closed first
  */
 export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 0) {
   const {cluster, server: only, account: acc, subject: filter_subject, kinds, idle} = choice
   const {server_id, client_id} = nc.info!
   const loads = new Map<string, ServerLoad>()
   const question = {kind: 'CONNZ', options: {acc, filter_subject}, select: {cluster}} as const
+
   const {faults} = await servers.ask(question, ({server, data}) => {
     const load = loads.get(server.id) ?? {server, count: 0, closable: []}
     loads.set(server.id, load)
@@ -48,16 +60,22 @@ export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 
 }
 
 /**
- * Closes the planned connections over a time (ms). Clients may reconnect to the same server: this closes surplus
- * connections a second time, and returns the new distribution.
+ * Closes the planned connections over a time (ms). Clients may reconnect to the same server: this
+ * closes surplus connections a second time, and returns the new distribution.
  */
-export async function balance(balancing: Balancing, plans: BalancePlan[], time: number): Promise<BalancePlan[]> {
+export async function balance(
+  balancing: Balancing,
+  plans: BalancePlan[],
+  time: number,
+): Promise<BalancePlan[]> {
   const began = performance.now()
   const pause = time / closings(plans).length
   const total = connectionsOf(plans)
   await close(balancing, plans, pause)
+
   const returned = await settled(balancing, total, began)
   if (closings(returned).length === 0) return returned
+
   await close(balancing, returned, pause)
   return settled(balancing, total, began)
 }
@@ -82,10 +100,13 @@ async function settled(balancing: Balancing, total: number, began: number): Prom
   }
 }
 
-const connectionsOf = (plans: BalancePlan[]) => plans.reduce((sum, {connections}) => sum + connections, 0)
+const connectionsOf = (plans: BalancePlan[]) =>
+  plans.reduce((sum, {connections}) => sum + connections, 0)
 
 export const closings = (plans: BalancePlan[]): {server: ServerInfo; cid: Integer}[] =>
-  plans.flatMap(({servers}) => servers.flatMap(({server, close}) => close.map((cid) => ({server, cid}))))
+  plans.flatMap(({servers}) =>
+    servers.flatMap(({server, close}) => close.map((cid) => ({server, cid}))),
+  )
 
 /** Clusters are balanced separately, because clients only discover the servers of their own. */
 export const planBalance = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
@@ -111,7 +132,8 @@ type ServerPlan = {
 }
 
 /**
- * Selects connections on each server above the mean: first those that reconnected, then those that were idle longest.
+ * Selects connections on each server above the mean: first those that reconnected, then those that
+ * were idle longest.
  */
 function planCluster(cluster: string, loads: ServerLoad[], elapsed: number): BalancePlan {
   const members = loads.filter(({server}) => server.cluster === cluster)
@@ -120,6 +142,7 @@ function planCluster(cluster: string, loads: ServerLoad[], elapsed: number): Bal
   const target = Math.ceil(mean)
   const hasReturned = ({age}: Connection) => Number(age < elapsed)
   const order = (a: Connection, b: Connection) => hasReturned(b) - hasReturned(a) || b.idle - a.idle
+
   const servers = members
     .toSorted((a, b) => (a.server.name < b.server.name ? -1 : 1))
     .map(({server, count, closable}) => {

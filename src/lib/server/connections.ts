@@ -43,7 +43,10 @@ export const connectionFlags = {
   state: Flags.option({options: Object.keys(STATES) as State[]})({
     summary: 'Open connections, closed ones, or both (default open)',
   }),
-  'closed-reason': filterFlag('REASON', 'Only closed connections whose reason contains this text, ignoring case'),
+  'closed-reason': filterFlag(
+    'REASON',
+    'Only closed connections whose reason contains this text, ignoring case',
+  ),
 }
 
 type Criteria = {
@@ -55,7 +58,13 @@ type Criteria = {
   filter?: string
 }
 
-type Options = Criteria & {sort: keyof typeof SORTS; reverse?: boolean; top?: number; csv?: boolean; json?: boolean}
+type Options = Criteria & {
+  sort: keyof typeof SORTS
+  reverse?: boolean
+  top?: number
+  csv?: boolean
+  json?: boolean
+}
 
 /** The fields of a connection that reports use. */
 export const CONNECTION = {
@@ -65,11 +74,18 @@ export const CONNECTION = {
   port: 0,
 }
 
-/** Names in a --filter expression: the fields of a connection, its server, and `conns` for the whole connection. */
+/**
+ * Names in a --filter expression: the fields of a connection, its server, and `conns` for the whole
+ * connection.
+ */
 function compileCondition(source: string): Condition {
   const fields = loadServerFields('connection')
   const server = objectType(loadServerFields('server'), true)
-  return new Condition(source, objectType({...fields, server, conns: objectType(fields, true)}, true), '--filter')
+  return new Condition(
+    source,
+    objectType({...fields, server, conns: objectType(fields, true)}, true),
+    '--filter',
+  )
 }
 
 /** The request options for these criteria, and a filter for what servers cannot filter. */
@@ -77,7 +93,10 @@ function selectConnections(options: Criteria) {
   const {subject, username, account, filter} = options
   const reason = options['closed-reason']?.toLowerCase() ?? ''
   const state = options.state ?? (reason ? 'closed' : 'open')
-  if (reason && state === 'open') throw new UsageError('--closed-reason needs --state closed or all')
+  if (reason && state === 'open') {
+    throw new UsageError('--closed-reason needs --state closed or all')
+  }
+
   const condition = filter === undefined ? undefined : compileCondition(filter)
 
   const matches = (connection: Json, server: ServerInfo): boolean => {
@@ -88,6 +107,7 @@ function selectConnections(options: Criteria) {
     condition.observer.observe(scope)
     return hasReason && condition.holds(scope)
   }
+
   return {
     state,
     options: {
@@ -121,7 +141,8 @@ export function toConnectionRow(connection: Json, server: ServerInfo, now: unkno
 
 export type ConnectionRecord = Connection & {server: ServerInfo}
 
-export const accountName = (account: string, {name_tag}: {name_tag?: string}): string => name_tag || account
+export const accountName = (account: string, {name_tag}: {name_tag?: string}): string =>
+  name_tag || account
 
 const COLUMNS: Columns<Row> = {
   cid: 'CID',
@@ -151,8 +172,14 @@ function topRows<R>(order: Order<R> & {top: number}) {
   return {add, ranked}
 }
 
-/** The totals include connections beyond --top. @throws UsageError for contradicting criteria or an invalid filter */
-export function connectionReport(options: Options): (ask: AskForReport) => Promise<ServerReport<ConnectionRecord[]>> {
+/**
+ * The totals include connections beyond --top.
+ *
+ * @throws UsageError for contradicting criteria or an invalid filter
+ */
+export function connectionReport(
+  options: Options,
+): (ask: AskForReport) => Promise<ServerReport<ConnectionRecord[]>> {
   const {sort, reverse, csv, json} = options
   const {matches, condition, state, options: criteria} = selectConnections(options)
   const top = options.top ?? (csv || json ? Infinity : MAX_ROWS)
@@ -161,18 +188,30 @@ export function connectionReport(options: Options): (ask: AskForReport) => Promi
     const found = topRows<Row & {whole?: ConnectionRecord}>({...order, top})
     const totals = {count: 0, ...integers(...SUMS)}
     const servers = new Map<string, {server: string; cluster: string; connections: number}>()
-    await ask('CONNZ', {...criteria, ...(json ? {subscriptions: true} : {})}, ({server, data}: Answer) => {
-      const own = servers.get(server.id) ?? {server: server.name, cluster: server.cluster, connections: 0}
-      for (const given of conform(data.connections, [{}]) as Json[]) {
-        if (!matches(given, server)) continue
-        const row = toConnectionRow(given, server, data.now)
-        found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
-        for (const field of SUMS) totals[field] = plus(totals[field], row[field])
-        totals.count++
-        own.connections++
-      }
-      if (own.connections > 0) servers.set(server.id, own)
-    })
+
+    await ask(
+      'CONNZ',
+      {...criteria, ...(json ? {subscriptions: true} : {})},
+      ({server, data}: Answer) => {
+        const own = servers.get(server.id) ?? {
+          server: server.name,
+          cluster: server.cluster,
+          connections: 0,
+        }
+
+        for (const given of conform(data.connections, [{}]) as Json[]) {
+          if (!matches(given, server)) continue
+          const row = toConnectionRow(given, server, data.now)
+          found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
+          for (const field of SUMS) totals[field] = plus(totals[field], row[field])
+          totals.count++
+          own.connections++
+        }
+
+        if (own.connections > 0) servers.set(server.id, own)
+      },
+    )
+
     const warnings: string[] = []
     condition?.confirm('connection', totals.count > 0, (text) => warnings.push(text))
 
@@ -186,14 +225,25 @@ export function connectionReport(options: Options): (ask: AskForReport) => Promi
         hidden: state === 'open' ? ['reason'] : [],
         totals: count > 1 ? {...sums, name: `Totals for ${number(count)} connections`} : undefined,
         shorten: ['name'],
-        drop: ['cluster', 'address', 'out_bytes', 'in_bytes', 'uptime', 'account', 'out_msgs', 'in_msgs'],
+        drop: [
+          'cluster',
+          'address',
+          'out_bytes',
+          'in_bytes',
+          'uptime',
+          'account',
+          'out_msgs',
+          'in_msgs',
+        ],
       },
     )
+
     const perServer = reportTable(
       'Connections per server',
       {server: 'Server', cluster: 'Cluster', connections: 'Connections'},
       rank([...servers.values()], {by: 'connections', ties: ['server']}),
     )
+
     return {
       warnings,
       csv: table.csv,

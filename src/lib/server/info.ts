@@ -5,9 +5,33 @@ import type {ServerInfo} from '../system/answer.ts'
 import {conform, integers, texts} from '../system/conform.ts'
 
 const VARIABLES = {
-  ...texts('version', 'git_commit', 'go', 'start', 'config_load_time', 'config_digest', 'uptime', 'host'),
-  ...integers('max_connections', 'max_subscriptions', 'max_payload', 'write_deadline', 'gomemlimit', 'mem'),
-  ...integers('connections', 'subscriptions', 'slow_consumers', 'in_msgs', 'out_msgs', 'in_bytes', 'out_bytes'),
+  ...texts(
+    'version',
+    'git_commit',
+    'go',
+    'start',
+    'config_load_time',
+    'config_digest',
+    'uptime',
+    'host',
+  ),
+  ...integers(
+    'max_connections',
+    'max_subscriptions',
+    'max_payload',
+    'write_deadline',
+    'gomemlimit',
+    'mem',
+  ),
+  ...integers(
+    'connections',
+    'subscriptions',
+    'slow_consumers',
+    'in_msgs',
+    'out_msgs',
+    'in_bytes',
+    'out_bytes',
+  ),
   auth_required: false,
   tls_required: false,
   port: 0,
@@ -27,9 +51,18 @@ const VARIABLES = {
       strict: false,
       sync_always: false,
     },
-    stats: {...integers('accounts', 'memory', 'storage'), api: integers('level', 'total', 'errors')},
+    stats: {
+      ...integers('accounts', 'memory', 'storage'),
+      api: integers('level', 'total', 'errors'),
+    },
     limits: {
-      ...integers('max_ha_assets', 'max_ack_pending', 'max_request_batch', 'max_duplicate_window', 'max_batch_size'),
+      ...integers(
+        'max_ha_assets',
+        'max_ack_pending',
+        'max_request_batch',
+        'max_duplicate_window',
+        'max_batch_size',
+      ),
       ...integers('max_batch_timeout', 'max_batch_inflight_per_stream', 'max_batch_inflight_total'),
     },
   },
@@ -81,11 +114,13 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
       ],
     },
   ]
+
   const absent = [
     ...(server.jetstream ? [] : ['JetStream']),
     ...(cluster.name ? [] : ['Cluster']),
     ...(gateway.name ? [] : ['Super Cluster']),
   ]
+
   const shown = sections.filter(({title}) => !absent.includes(title!))
   return renderRecord(`Server information for ${server.name} (${server.id})`, shown)
 }

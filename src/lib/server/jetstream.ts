@@ -17,7 +17,9 @@ const META = {
   cluster_size: 0,
   quorum_needed: 0,
   ...integers('pending'),
-  replicas: [{...texts('name', 'peer'), current: false, offline: false, ...integers('active', 'lag')}],
+  replicas: [
+    {...texts('name', 'peer'), current: false, offline: false, ...integers('active', 'lag')},
+  ],
 }
 const SERVER = {
   ...FIGURES,
@@ -53,8 +55,19 @@ function usageOf(
 ): JetStreamUsage {
   const {meta_cluster: meta, account_details: accounts, ...own} = data
   const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
-  const {consumer_count: consumers, ...totals} = sum(states, ['messages', 'bytes', 'consumer_count'])
-  const ofAccount = {...(accounts[0] ?? FIGURES), streams: states.length as Integer, consumers, ...totals}
+  const {consumer_count: consumers, ...totals} = sum(states, [
+    'messages',
+    'bytes',
+    'consumer_count',
+  ])
+
+  const ofAccount = {
+    ...(accounts[0] ?? FIGURES),
+    streams: states.length as Integer,
+    consumers,
+    ...totals,
+  }
+
   const usage = account === undefined ? own : ofAccount
   const {streams, messages, bytes, memory, storage, api} = usage
   return {
@@ -74,7 +87,10 @@ function usageOf(
   }
 }
 
-/** The state of a meta group. There are several with leaf nodes that have their own JetStream domain. */
+/**
+ * The state of a meta group. There are several with leaf nodes that have their own JetStream
+ * domain.
+ */
 export type MetaState = {
   /** The leader's cluster; '' without a leader. */
   cluster: string
@@ -113,7 +129,17 @@ function metaOf(meta: typeof META, server: string): MetaState {
     active,
     lag,
   }))
-  const self = {name: server, id: meta.peer, leader: true, current: true, online: true, active: 0, lag: 0}
+
+  const self = {
+    name: server,
+    id: meta.peer,
+    leader: true,
+    current: true,
+    online: true,
+    active: 0,
+    lag: 0,
+  }
+
   const peers = [self, ...replicas].sort((a, b) => (a.name < b.name ? -1 : 1))
   const isLeader = leader === server
   const quorum = meta.quorum_needed || Math.floor(size / 2) + 1
@@ -135,30 +161,42 @@ type LeaderCount = {server: string; cluster: string; streams: number; consumers:
  *
  * @param options the options of the JSZ request
  */
-export async function askJetStream(ask: AskForReport, options: object, account: string | undefined) {
+export async function askJetStream(
+  ask: AskForReport,
+  options: object,
+  account: string | undefined,
+) {
   const usage: JetStreamUsage[] = []
   const byLeader = new Map<string, MetaState>()
   const byId = new Map<string, LeaderCount>()
+
   // A server with many accounts sends several responses.
   await ask('JSZ', options, ({server, data: given}) => {
     const data = conform(given, SERVER)
     const {meta_cluster: meta, account_details: accounts, disabled} = data
     const streams = accounts.flatMap(({stream_detail}) => stream_detail)
     const {name, cluster} = server
+
     // A server outside a cluster has no groups, and leads all its streams.
-    const isLed = (group: {cluster: typeof GROUP}) => group.cluster.name === '' || group.cluster.leader === name
+    const isLed = (group: {cluster: typeof GROUP}) =>
+      group.cluster.name === '' || group.cluster.leader === name
     const led = byId.get(server.id) ?? {server: name, cluster, streams: 0, consumers: 0}
     led.streams += streams.filter(isLed).length
     led.consumers += streams.flatMap(({consumer_detail}) => consumer_detail).filter(isLed).length
     byId.set(server.id, led)
-    if (disabled || usage.some((known) => known.server === name && known.cluster === cluster)) return
+    if (disabled || usage.some((known) => known.server === name && known.cluster === cluster)) {
+      return
+    }
+
     usage.push(usageOf(server, data, account))
     if (meta.cluster_size === 0) return
+
     const own = metaOf(meta, name)
     const known = byLeader.get(own.leader)
     const state = own.leader === name || !known ? own : known
     byLeader.set(own.leader, {...state, answered: (known?.answered ?? 0) + 1})
   })
+
   const groups = [...byLeader.values()].sort((a, b) => (a.leader < b.leader ? -1 : 1))
   return {usage, groups, leaders: [...byId.values()]}
 }
@@ -175,7 +213,10 @@ export function usageTable(
 ) {
   const names = all.map(({server}) => server)
   const short = compact ? withoutCommonDomain(names) : names
-  const shown = new Map(all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]))
+  const shown = new Map(
+    all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]),
+  )
+
   const columns: Columns<JetStreamUsage> = {
     server: ['Server', (name: string) => shown.get(name) ?? name],
     cluster: 'Cluster',
@@ -190,15 +231,23 @@ export function usageTable(
     api_errors: 'API Err',
     pending: 'Pending',
   }
-  return reportTable(`JetStream Summary${account === undefined ? '' : ` for Account ${account}`}`, columns, rows, {
-    totals: sum(all, [
-      ...(['streams', 'consumers', 'messages', 'bytes', 'memory', 'storage'] as const),
-      ...(['api_total', 'api_errors', 'pending'] as const),
-    ]),
-    hidden: (['domain', 'api_errors'] as const).filter((field) => all.every((server) => !server[field])),
-    shorten: ['server', 'cluster'],
-    drop: ['memory', 'api_errors', 'pending', 'cluster', 'bytes', 'api_total'],
-  })
+
+  return reportTable(
+    `JetStream Summary${account === undefined ? '' : ` for Account ${account}`}`,
+    columns,
+    rows,
+    {
+      totals: sum(all, [
+        ...(['streams', 'consumers', 'messages', 'bytes', 'memory', 'storage'] as const),
+        ...(['api_total', 'api_errors', 'pending'] as const),
+      ]),
+      hidden: (['domain', 'api_errors'] as const).filter((field) =>
+        all.every((server) => !server[field]),
+      ),
+      shorten: ['server', 'cluster'],
+      drop: ['memory', 'api_errors', 'pending', 'cluster', 'bytes', 'api_total'],
+    },
+  )
 }
 
 /** `n1.example.net` and `n2.example.net` become `n1` and `n2`. */
@@ -232,7 +281,13 @@ export const renderMeta = ({cluster, peers}: MetaState): Text =>
 export function renderLeaders(leaders: LeaderCount[], of: 'streams' | 'consumers'): Text {
   const total = leaders.reduce((sum, leader) => sum + leader[of], 0)
   const stars = (count: number) => '*'.repeat(total > 0 ? Math.round((10 * count) / total) : 0)
-  const rows = leaders.map(({server, cluster, [of]: count}) => ({server, cluster, count, share: stars(count)}))
+  const rows = leaders.map(({server, cluster, [of]: count}) => ({
+    server,
+    cluster,
+    count,
+    share: stars(count),
+  }))
+
   return reportTable(
     'RAFT Leader Report',
     {
@@ -250,5 +305,7 @@ export function renderLeaders(leaders: LeaderCount[], of: 'streams' | 'consumers
 export function quorumWarning({leader, size, answered, quorum}: MetaState): string[] {
   if (leader && answered >= size) return []
   const state = leader ? '' : 'has no leader, and '
-  return [`the JetStream meta group ${state}needs ${quorum} of its ${size} servers to work: ${answered} answered`]
+  return [
+    `the JetStream meta group ${state}needs ${quorum} of its ${size} servers to work: ${answered} answered`,
+  ]
 }

@@ -78,8 +78,14 @@ const ORDERS: {[order: string]: keyof ServerRow} = {
 }
 export const LIST_ORDERS = Object.keys(ORDERS)
 
-/** Orders texts from the first and numbers from the largest, unless reversed; equal servers by name. */
-export function orderServers<R extends ServerRow>(servers: R[], order: string, reverse = false): R[] {
+/**
+ * Orders texts from the first and numbers from the largest, unless reversed; equal servers by name.
+ */
+export function orderServers<R extends ServerRow>(
+  servers: R[],
+  order: string,
+  reverse = false,
+): R[] {
   const by = ORDERS[order]!
   const isText = by === 'name' || by === 'cluster'
   return rank(servers, {by, ties: ['name', 'id'], reverse: isText === reverse})
@@ -105,7 +111,9 @@ const COLUMNS: Columns<ServerRow> = {
 
 /** @param compact whether to show only the first label of host names */
 export function renderServers(servers: ServerRow[], compact: boolean): Text {
-  const rows = compact ? servers.map((server) => ({...server, host: shortHost(server.host)})) : servers
+  const rows = compact
+    ? servers.map((server) => ({...server, host: shortHost(server.host)}))
+    : servers
   return reportTable('Server Overview', COLUMNS, rows, {
     totals: {
       cluster: distinct(servers.map(({cluster}) => cluster)),
@@ -114,7 +122,18 @@ export function renderServers(servers: ServerRow[], compact: boolean): Text {
       ...sum(servers, ['connections', 'subscriptions', 'mem', 'slow_consumers']),
     },
     shorten: ['host', 'name', 'cluster'],
-    drop: ['cores', 'gateways', 'routes', 'host', 'rtt', 'subscriptions', 'js', 'cluster', 'ver', 'slow_consumers'],
+    drop: [
+      'cores',
+      'gateways',
+      'routes',
+      'host',
+      'rtt',
+      'subscriptions',
+      'js',
+      'cluster',
+      'ver',
+      'slow_consumers',
+    ],
   }).text()
 }
 
@@ -129,10 +148,15 @@ export function renderClusters(servers: ServerRow[]): Span | undefined {
     of.reduce((total, {inbound}) => total + inbound, 0),
     number(of.map(({connections}) => connections).reduce(plus, 0)),
   ]
+
   const clustered = servers.filter(({cluster}) => cluster)
   if (clustered.length === 0) return undefined
+
   const names = [...new Set(clustered.map(({cluster}) => cluster))].toSorted()
-  const rows = names.map((name) => [name, ...figures(clustered.filter(({cluster}) => cluster === name))])
+  const rows = names.map((name) => [
+    name,
+    ...figures(clustered.filter(({cluster}) => cluster === name)),
+  ])
   const head = ['Cluster', 'Node Count', 'Outgoing Gateways', 'Incoming Gateways', 'Connections']
   return renderTable('Cluster Overview', head, rows, {totals: ['', ...figures(clustered)]})
 }
@@ -142,6 +166,10 @@ export const serversCsv = (servers: ServerRow[]): string =>
   renderCsv(
     Object.values(COLUMNS).map((column) => [column].flat()[0] as string),
     servers
-      .map((server) => ({...server, uptime: server.uptime / 1000, rtt: Number(server.rtt.toFixed(3))}))
+      .map((server) => ({
+        ...server,
+        uptime: server.uptime / 1000,
+        rtt: Number(server.rtt.toFixed(3)),
+      }))
       .map((server) => Object.keys(COLUMNS).map((field) => server[field as keyof ServerRow])),
   )

@@ -5,21 +5,38 @@ import {counted} from '../output/human.ts'
 import {conform} from '../system/conform.ts'
 import {collectAnswers, type Servers} from '../system/servers.ts'
 
-const ACCOUNT = {name: '', stream_detail: [{name: '', state: {messages: 0 as Integer, consumer_count: 0}}]}
+const ACCOUNT = {
+  name: '',
+  stream_detail: [{name: '', state: {messages: 0 as Integer, consumer_count: 0}}],
+}
 
-/** Finds the streams of all accounts that no other running server has. Only a running server can report its streams. */
-export async function forecastRemovedServer(servers: Servers, name: string, isRunning: boolean): Promise<Forecast[]> {
+/**
+ * Finds the streams of all accounts that no other running server has. Only a running server can
+ * report its streams.
+ */
+export async function forecastRemovedServer(
+  servers: Servers,
+  name: string,
+  isRunning: boolean,
+): Promise<Forecast[]> {
   if (!isRunning) {
     const unknown =
       'it is down, so its streams are not known: those with one replica are lost. `nats stream ls` shows them as unreachable in each account'
     return [{title: `Server ${name}`, stream: ALL_STREAMS, loss: NO_LOSS, descriptions: [unknown]}]
   }
 
-  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: {accounts: true, streams: true}})
+  const {answers} = await collectAnswers(servers, {
+    kind: 'JSZ',
+    options: {accounts: true, streams: true},
+  })
   const {domain} = answers.find(({server}) => server.name === name)?.server ?? {}
+
   const copies = answers
     .filter(({server}) => server.domain === domain)
-    .flatMap(({server, data}) => listCopies(data.account_details).map((copy) => ({...copy, server: server.name})))
+    .flatMap(({server, data}) =>
+      listCopies(data.account_details).map((copy) => ({...copy, server: server.name})),
+    )
+
   const elsewhere = new Set(copies.filter(({server}) => server !== name).map(({title}) => title))
   return copies
     .filter(({title}) => !elsewhere.has(title))
@@ -33,6 +50,9 @@ export async function forecastRemovedServer(servers: Servers, name: string, isRu
 
 function listCopies(details: unknown) {
   return conform(details, [ACCOUNT]).flatMap((account) =>
-    account.stream_detail.map(({name, state}) => ({title: `Stream ${name} of account ${account.name}`, state})),
+    account.stream_detail.map(({name, state}) => ({
+      title: `Stream ${name} of account ${account.name}`,
+      state,
+    })),
   )
 }

@@ -9,7 +9,14 @@ import {renderTable, type TableOptions} from '../output/table.ts'
 import {type Answer, type Fault, isFault, readAnswer} from '../system/answer.ts'
 import {archive, parseSeconds} from '../system/flags.ts'
 import {complete, type Servers} from '../system/servers.ts'
-import {ALL_REPLICAS, type Compared, compareReplicas, isInSync, type Replica, readHealth} from './replicas.ts'
+import {
+  ALL_REPLICAS,
+  type Compared,
+  compareReplicas,
+  isInSync,
+  type Replica,
+  readHealth,
+} from './replicas.ts'
 
 const seconds = valueFlag(
   'DURATION',
@@ -22,14 +29,18 @@ export const checkFlags = {
   health: Flags.boolean({summary: 'Check the health of the servers too'}),
   expected: count({summary: 'Expected number of servers; fewer are an error'}),
   unsynced: Flags.boolean({summary: 'Show only replicas that are out of sync'}),
-  stdin: Flags.boolean({summary: 'Read the output of `nats server request jetstream --all --config` from stdin'}),
+  stdin: Flags.boolean({
+    summary: 'Read the output of `nats server request jetstream --all --config` from stdin',
+  }),
   'read-timeout': seconds({summary: 'Time to wait for the servers, instead of --timeout'}),
   csv: Flags.boolean({summary: 'Print CSV'}),
   archive,
 }
 
 type Cell = string | Integer
-/** Returns a figure of the replica; in a table, with its difference from the leader: `990 (-1%)`. */
+/**
+ * Returns a figure of the replica; in a table, with its difference from the leader: `990 (-1%)`.
+ */
 export type ReplicaFigure = (name: string) => Cell
 
 /** The differences between checks of streams and of consumers. */
@@ -49,7 +60,9 @@ export const formatNode = ({server, leader}: Replica) => (server === leader ? `$
 
 /** `N1(current=true,offline=false) N2(…)` */
 export const formatPeers = ({peers}: Replica) =>
-  peers.map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`).join(' ')
+  peers
+    .map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`)
+    .join(' ')
 
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
@@ -66,11 +79,19 @@ export abstract class ReplicaCheck extends NatsCommand {
     const servers = flags.stdin ? recordedServers : await this.servers(flags.archive)
     const names = new Set<string>()
     const replicas: R[] = []
-    const {faults} = await servers.ask({kind: 'JSZ', options: ALL_REPLICAS, expect: expected}, (answer) => {
-      names.add(answer.server.name)
-      for (const replica of kind.read(answer))
-        if (isWanted(replica) && [undefined, replica.raft_group].includes(raftGroup)) replicas.push(replica)
-    })
+
+    const {faults} = await servers.ask(
+      {kind: 'JSZ', options: ALL_REPLICAS, expect: expected},
+      (answer) => {
+        names.add(answer.server.name)
+        for (const replica of kind.read(answer)) {
+          if (isWanted(replica) && [undefined, replica.raft_group].includes(raftGroup)) {
+            replicas.push(replica)
+          }
+        }
+      },
+    )
+
     const healthOf = flags.health ? await readHealth(servers) : () => undefined
 
     const groups = compareReplicas(replicas, kind.compared).map((group) =>
@@ -78,16 +99,20 @@ export abstract class ReplicaCheck extends NatsCommand {
     )
     const differing = groups.filter((group) => !group.every(isInSync))
     const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
+
     if (!csv) {
       this.log(`Servers: ${number(names.size)}`)
-      if (expected && names.size < expected)
+      if (expected && names.size < expected) {
         this.log(`Warning: expected ${number(expected)} responses got ${number(names.size)}`)
+      }
       this.log(`${kind.title}: ${number(groups.length)}`)
     }
+
     this.log(() => render(kind, shown, flags))
 
     complete(shown, faults, names.size)
     if (differing.length === 0) return shown
+
     const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`
     throw new CliError(message, {exitCode: ExitCode.Different, result: shown})
   }
@@ -101,12 +126,14 @@ function render<R extends Replica>(
   const all: typeof columns = health ? [...columns, ['Health', 'health']] : columns
   const head = all.map(([name]) => name)
   const rows = replicas.map((replica) => {
-    const figure: ReplicaFigure = (name) => (csv ? (replica.state?.[name] ?? '') : withDifference(replica, name))
+    const figure: ReplicaFigure = (name) =>
+      csv ? (replica.state?.[name] ?? '') : withDifference(replica, name)
     return all.map(([, cell]) => {
       if (typeof cell === 'function') return cell(replica, figure)
       return cell in replica ? String(replica[cell as keyof R]) : figure(cell)
     })
   })
+
   return csv
     ? renderCsv(head, rows).trimEnd()
     : renderTable(
@@ -122,7 +149,9 @@ function withDifference({state, differences}: Compared, name: string): string {
   const value = state?.[name]
   if (value === undefined) return ''
   const difference = differences?.[name]
-  return difference === undefined ? String(value) : `${value} (${difference > 0 ? '+' : ''}${difference}%)`
+  return difference === undefined
+    ? String(value)
+    : `${value} (${difference > 0 ? '+' : ''}${difference}%)`
 }
 
 const MAX_RESPONSE = 2 ** 30
@@ -132,15 +161,21 @@ const recordedServers: Servers = {
   async ask({expect = 0}, read) {
     const faults: Fault[] = []
     let active = 0
-    for await (const texts of readObjects(openStdin(), MAX_RESPONSE))
+    for await (const texts of readObjects(openStdin(), MAX_RESPONSE)) {
       for (const text of texts) {
         const answer = readAnswer(text)
         if (isFault(answer)) faults.push(answer)
         else read(answer)
         active++
       }
-    if (active === 0)
-      throw new CliError('stdin has no responses', {hint: 'nats server request jetstream --all --config | nats …'})
+    }
+
+    if (active === 0) {
+      throw new CliError('stdin has no responses', {
+        hint: 'nats server request jetstream --all --config | nats …',
+      })
+    }
+
     const missing = Array<Fault>(Math.max(0, expect - active)).fill({problem: 'it did not answer'})
     return {faults: [...faults, ...missing], active}
   },

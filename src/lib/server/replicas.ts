@@ -26,15 +26,19 @@ export type Compared = Replica & {
   differences?: {[figure: string]: number}
 }
 
-export const isInSync = ({status, health = 'ok'}: Compared) => status === 'IN SYNC' && health === 'ok'
+export const isInSync = ({status, health = 'ok'}: Compared) =>
+  status === 'IN SYNC' && health === 'ok'
 
 /**
- * Compares the replicas of each stream or consumer with that of the leader. Without a leader, the first replica is
- * used.
+ * Compares the replicas of each stream or consumer with that of the leader. Without a leader, the
+ * first replica is used.
  *
  * @param figures those that must be equal, with their labels
  */
-export function compareReplicas(replicas: Replica[], figures: {[figure: string]: string}): Compared[][] {
+export function compareReplicas(
+  replicas: Replica[],
+  figures: {[figure: string]: string},
+): Compared[][] {
   const groups = new Map<string, Replica[]>()
   for (const replica of replicas) {
     const {account, stream, consumer, raft_group} = replica
@@ -43,7 +47,10 @@ export function compareReplicas(replicas: Replica[], figures: {[figure: string]:
     if (group) group.push(replica)
     else groups.set(key, [replica])
   }
-  return [...groups].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => compareGroup(group, figures))
+
+  return [...groups]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, group]) => compareGroup(group, figures))
 }
 
 function compareGroup(group: Replica[], figures: {[figure: string]: string}): Compared[] {
@@ -51,17 +58,28 @@ function compareGroup(group: Replica[], figures: {[figure: string]: string}): Co
   const leaders = new Set(group.map(({leader}) => leader).filter(Boolean))
   const compare = (replica: Replica): Compared => {
     const {leader, state} = replica
-    const differing = Object.keys(figures).filter((figure) => state?.[figure] !== model.state?.[figure])
+    const differing = Object.keys(figures).filter(
+      (figure) => state?.[figure] !== model.state?.[figure],
+    )
+
     const problems = [
       ...(leader ? [] : ['NO LEADER']),
       ...(leaders.size > 1 ? ['SEVERAL LEADERS'] : []),
-      ...(differing.length > 0 ? [`UNSYNCED: ${differing.map((figure) => figures[figure]).join(', ')}`] : []),
+      ...(differing.length > 0
+        ? [`UNSYNCED: ${differing.map((figure) => figures[figure]).join(', ')}`]
+        : []),
     ]
+
     const status = problems.join(', ') || 'IN SYNC'
     if (differing.length === 0) return {...replica, status}
-    const differences = differing.map((figure) => [figure, difference(state?.[figure], model.state?.[figure])])
+
+    const differences = differing.map((figure) => [
+      figure,
+      difference(state?.[figure], model.state?.[figure]),
+    ])
     return {...replica, status, differences: Object.fromEntries(differences)}
   }
+
   const missing = model.peers
     .filter(({name}) => !group.some(({server}) => server === name))
     .map(({name}) => ({...model, server: name, peers: [], state: undefined, status: 'MISSING'}))
@@ -70,7 +88,8 @@ function compareGroup(group: Replica[], figures: {[figure: string]: string}): Co
 
 /** In percent, with two decimals; 100 if the expected value is 0. */
 function difference(value: Integer = 0, expected: Integer = 0): number {
-  const [own, other] = [Number(value), Number(expected)]
+  const own = Number(value)
+  const other = Number(expected)
   return other === 0 ? 100 : Number(((100 * (own - other)) / other).toFixed(2))
 }
 
@@ -91,8 +110,12 @@ const ACCOUNT = {name: '', id: '', stream_detail: [STREAM]}
 export const ALL_REPLICAS = {accounts: true, streams: true, consumer: true, raft: true}
 
 const streamsIn = ({server, data}: Answer) =>
-  conform(data.account_details, [ACCOUNT]).flatMap(({name: account, id: account_id, stream_detail}) =>
-    stream_detail.map((stream) => ({stream, place: {account, account_id, stream: stream.name, server: server.name}})),
+  conform(data.account_details, [ACCOUNT]).flatMap(
+    ({name: account, id: account_id, stream_detail}) =>
+      stream_detail.map((stream) => ({
+        stream,
+        place: {account, account_id, stream: stream.name, server: server.name},
+      })),
   )
 
 /** A server outside a cluster has no groups, and leads all its streams. */
@@ -122,7 +145,8 @@ export const consumerReplicas = (answer: Answer): (Replica & {stream_leader: str
       ...place,
       consumer: consumer.name,
       raft_group:
-        stream.consumer_raft_groups.find(({name}) => name === consumer.name)?.raft_group || consumer.cluster.raft_group,
+        stream.consumer_raft_groups.find(({name}) => name === consumer.name)?.raft_group ||
+        consumer.cluster.raft_group,
       ...groupOf(consumer.cluster, place.server),
       stream_leader: groupOf(stream.cluster, place.server).leader,
       state: {
@@ -141,23 +165,26 @@ const PROBLEM = texts('account', 'stream', 'consumer', 'error')
 const HEALTH = {error: '', errors: [PROBLEM]}
 
 /**
- * Requests the health of all servers. Returns that of a replica: `ok`, its problems and those of its server, or
- * `unknown`.
+ * Requests the health of all servers. Returns that of a replica: `ok`, its problems and those of
+ * its server, or `unknown`.
  */
 export async function readHealth(servers: Servers): Promise<(replica: Replica) => string> {
   const known = new Map<string, typeof HEALTH>()
   await servers.ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
     known.set(server.name, conform(data, HEALTH))
   })
+
   return ({server, account, stream, consumer = ''}) => {
     const health = known.get(server)
     if (!health) return 'unknown'
+
     const own = health.errors.filter(
       (problem) =>
         ['', account].includes(problem.account) &&
         ['', stream].includes(problem.stream) &&
         ['', consumer].includes(problem.consumer),
     )
+
     // Servers before 2.11 only report their first problem.
     return [...own.map(({error}) => error), health.error].filter(Boolean).join(', ') || 'ok'
   }

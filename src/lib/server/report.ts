@@ -24,7 +24,9 @@ export const viewFlags = {
 
 export const reportFlags = {...viewFlags, ...selection, archive}
 
-export const reportArgs = {limit: countArg({description: 'Stop after responses from this many servers (default: all)'})}
+export const reportArgs = {
+  limit: countArg({description: 'Stop after responses from this many servers (default: all)'}),
+}
 
 /** Values of --sort for the fields of many rows. */
 export const TRAFFIC_SORTS = {
@@ -37,7 +39,11 @@ export const TRAFFIC_SORTS = {
 type ReportFlags = Given<typeof reportFlags>
 
 /** Sends a request to all selected servers. Missing servers are reported at the end. */
-export type AskForReport = (kind: EndpointKind, options: object, read: (answer: Answer) => void) => Promise<void>
+export type AskForReport = (
+  kind: EndpointKind,
+  options: object,
+  read: (answer: Answer) => void,
+) => Promise<void>
 
 export type ServerReport<T = unknown> = {
   text: () => Text
@@ -65,14 +71,19 @@ export abstract class ReportCommand extends NatsCommand {
     const round = async () => {
       const faults: Fault[] = []
       const report = await create(async (kind, options, read) => {
-        const outcome = await servers.ask({kind, options, select: selected(flags), expect: limit || undefined}, read)
+        const outcome = await servers.ask(
+          {kind, options, select: selected(flags), expect: limit || undefined},
+          read,
+        )
         const known = faults.map(({server}) => server)
         faults.push(...outcome.faults.filter(({server}) => !known.includes(server)))
       })
+
       const warnings = (report.warnings ?? []).map((warning) => `WARNING: ${warning}`)
       const missing = faults.length > 0 ? [`Not included: ${describeFaults(faults)}`] : []
       return {...report, warnings, faults, notes: [...warnings, ...missing]}
     }
+
     if (flags.watch !== undefined) {
       await watchReport(round, {
         interval: flags.watch,
@@ -82,9 +93,11 @@ export abstract class ReportCommand extends NatsCommand {
       })
       return undefined
     }
+
     const {text, csv, result, faults, warnings} = await round()
     if (flags.csv) this.log(csv().slice(0, -1))
     else this.log(text)
+
     for (const warning of warnings) this.warn(warning)
     return complete(result, faults)
   }
@@ -94,11 +107,13 @@ type Value = Integer | string | boolean
 type Field<R> = keyof R & string
 
 /**
- * The titles of columns by their fields, with a format unless they contain texts or counts. CSV has the names of fields
- * and raw values.
+ * The titles of columns by their fields, with a format unless they contain texts or counts. CSV has
+ * the names of fields and raw values.
  */
 export type Columns<R> = {
-  [F in Field<R>]?: string | [title: string, show: (value: Exclude<R[F], undefined>, row: R) => string]
+  [F in Field<R>]?:
+    | string
+    | [title: string, show: (value: Exclude<R[F], undefined>, row: R) => string]
 }
 
 type Format = (value: unknown, row: object) => string
@@ -119,7 +134,10 @@ export type TableLayout<R> = {
   drop?: Field<R>[]
 }
 
-/** The rows in the responses to one request, as a table. `totals` gets all rows, also those beyond --top. */
+/**
+ * The rows in the responses to one request, as a table. `totals` gets all rows, also those beyond
+ * --top.
+ */
 type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
   kind: EndpointKind
   options?: object
@@ -133,7 +151,17 @@ type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
 }
 
 export const rowReport =
-  <R extends object>({kind, options = {}, rowsOf, order, title, columns, totals, isData, ...layout}: RowReport<R>) =>
+  <R extends object>({
+    kind,
+    options = {},
+    rowsOf,
+    order,
+    title,
+    columns,
+    totals,
+    isData,
+    ...layout
+  }: RowReport<R>) =>
   async (ask: AskForReport): Promise<ServerReport<R[]>> => {
     const all: R[] = []
     await ask(kind, options, (answer) => all.push(...rowsOf(answer)))
@@ -157,7 +185,12 @@ export const reportTable = <R extends object>(
     ),
 })
 
-function renderRows<R extends object>(title: string, all: Columns<R>, rows: R[], options: TableLayout<R>): Text {
+function renderRows<R extends object>(
+  title: string,
+  all: Columns<R>,
+  rows: R[],
+  options: TableLayout<R>,
+): Text {
   const {totals, grouped = [], hidden = [], unknown = '', shorten = [], drop = []} = options
   const shown = (Object.entries(all) as [Field<R>, string | [string, Format]][]).filter(
     ([field]) => !hidden.includes(field),
@@ -166,17 +199,25 @@ function renderRows<R extends object>(title: string, all: Columns<R>, rows: R[],
     const [head, show] = typeof column === 'string' ? [column, plain] : column
     return {head, field, show}
   })
+
   const cell = (row: object, field: string, show: Format, missing: string): Cell => {
     const value = (row as {[field: string]: unknown})[field]
     return value === undefined ? missing : show(value, row)
   }
+
   const cells = (row: R, above: R | undefined) => {
     const first = above ? grouped.findIndex((field) => row[field] !== above[field]) : 0
     const repeated = first < 0 ? grouped : grouped.slice(0, first)
-    return columns.map(({field, show}) => (repeated.includes(field) ? '' : cell(row, field, show, unknown)))
+    return columns.map(({field, show}) =>
+      repeated.includes(field) ? '' : cell(row, field, show, unknown),
+    )
   }
+
   const positions = (fields: Field<R>[]) =>
-    fields.map((field) => columns.findIndex((column) => column.field === field)).filter((position) => position >= 0)
+    fields
+      .map((field) => columns.findIndex((column) => column.field === field))
+      .filter((position) => position >= 0)
+
   return renderTable(
     title,
     columns.map(({head}) => head),
@@ -184,7 +225,9 @@ function renderRows<R extends object>(title: string, all: Columns<R>, rows: R[],
     {
       totals:
         totals &&
-        columns.map(({field, show}) => cell(totals, field, typeof totals[field] === 'string' ? String : show, '')),
+        columns.map(({field, show}) =>
+          cell(totals, field, typeof totals[field] === 'string' ? String : show, ''),
+        ),
       shorten: positions(shorten),
       drop: positions(drop),
     },
@@ -193,7 +236,10 @@ function renderRows<R extends object>(title: string, all: Columns<R>, rows: R[],
 
 export const sum = <R, F extends keyof R>(rows: (R & {[field in F]: Integer})[], fields: F[]) =>
   Object.fromEntries(
-    fields.map((field) => [field, rows.reduce((total, row) => plus(total, row[field]), 0 as Integer)]),
+    fields.map((field) => [
+      field,
+      rows.reduce((total, row) => plus(total, row[field]), 0 as Integer),
+    ]),
   ) as {[field in F]: Integer}
 
 /** `127.0.0.1:4222`, `[::1]:4222`, or '' without a host. */
@@ -220,13 +266,18 @@ export abstract class UsageReport extends ReportCommand {
   static override flags = reportFlags
 
   /** @param field the field in STATSZ responses */
-  protected async reportUsage(title: string, field: 'cpu' | 'mem', show: (value: number) => string) {
+  protected async reportUsage(
+    title: string,
+    field: 'cpu' | 'mem',
+    show: (value: number) => string,
+  ) {
     const {args, flags} = await this.parse(UsageReport)
     return this.report(flags, args.limit, async (ask) => {
       const servers: {server: string; value: number}[] = []
       await ask('STATSZ', {}, ({server, data}) => {
         servers.push({server: server.name, value: conform(data[field], 0)})
       })
+
       const {reverse, top} = flags
       const rows = rank(servers, {by: 'value', ties: ['server'], reverse, top})
       const max = largest(rows.map(({value}) => value))
@@ -236,10 +287,17 @@ export abstract class UsageReport extends ReportCommand {
         return `  ${pad(server, width, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`
       })
       const csvRows = rows.map(({server, value}) => ({server, [field]: value}))
+
       return {
         text: () => [`${title}\n`, ...bars].join('\n'),
-        csv: reportTable<{[field: string]: string | number}>(title, {server: 'Server', [field]: ''}, csvRows).csv,
-        result: Object.fromEntries(rows.map(({server, value}) => [server, value])) as {[server: string]: number},
+        csv: reportTable<{[field: string]: string | number}>(
+          title,
+          {server: 'Server', [field]: ''},
+          csvRows,
+        ).csv,
+        result: Object.fromEntries(rows.map(({server, value}) => [server, value])) as {
+          [server: string]: number
+        },
       }
     })
   }

@@ -7,7 +7,9 @@ import {archive, selection} from '../system/flags.ts'
 import {complete, type EndpointKind, KINDS, type ServerSelection} from '../system/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
-export const wait = countArg({description: 'Print the responses of the first N servers instead of all'})
+export const wait = countArg({
+  description: 'Print the responses of the first N servers instead of all',
+})
 
 /** For responses with a paged list. */
 export const pagedFlags = {
@@ -21,7 +23,10 @@ export const pagedFlags = {
   archive,
 }
 
-const unused = {hidden: true, summary: 'Accepted for compatibility, without effect: these responses have no pages'}
+const unused = {
+  hidden: true,
+  summary: 'Accepted for compatibility, without effect: these responses have no pages',
+}
 /** For all other responses. */
 export const requestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
 
@@ -35,7 +40,9 @@ export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): Se
 })
 
 export function warnOfPages({limit, offset}: RequestFlags, warn: (text: string) => void): void {
-  if ((limit ?? offset) !== undefined) warn('--limit and --offset have no effect: these responses have no pages')
+  if ((limit ?? offset) !== undefined) {
+    warn('--limit and --offset have no effect: these responses have no pages')
+  }
 }
 
 type Request = {
@@ -56,7 +63,10 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
     const {limit, offset, archive} = flags
     const isPaged = 'list' in KINDS[kind]
     if (!isPaged) warnOfPages(flags, this.warn)
-    const given = Object.entries({...options, limit, offset}).filter(([, value]) => value !== undefined)
+    const given = Object.entries({...options, limit, offset}).filter(
+      ([, value]) => value !== undefined,
+    )
+
     const question = {
       kind,
       options: Object.fromEntries(given),
@@ -65,6 +75,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       expect: wanted ? undefined : wait || undefined,
       onePage: isPaged && (limit !== undefined || offset !== undefined),
     }
+
     const servers = await this.servers(archive)
     const printed = new Set<string>()
     const {faults} = await servers.ask(question, (answer) => {

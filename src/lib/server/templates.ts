@@ -25,8 +25,8 @@ type Template = {
 export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'tls'
 
 /**
- * Templates for a configuration of each server (NAME.conf) and contexts for a user of the account APP (app.json) and of
- * the system account (sys.json).
+ * Templates for a configuration of each server (NAME.conf) and contexts for a user of the account
+ * APP (app.json) and of the system account (sys.json).
  */
 export const templates: Record<TemplateName, Template> = {
   development: {
@@ -44,7 +44,10 @@ export const templates: Record<TemplateName, Template> = {
     async create(servers, choices) {
       const {accounts, contexts} = await users(servers.map(urlOf).join(','), choices)
       const login = {user: 'route', password: generatePassword()}
-      const routes = servers.map(({host, port}) => `"nats://${login.user}:${login.password}@${host}:${port + 2000}"`)
+      const routes = servers.map(
+        ({host, port}) => `"nats://${login.user}:${login.password}@${host}:${port + 2000}"`,
+      )
+
       const files = servers.map((server) => {
         const cluster = `cluster {
   name: "${choices.name}"
@@ -72,10 +75,12 @@ export const templates: Record<TemplateName, Template> = {
   authorization { user: leaf, password: "${password}", account: APP }
 }
 `
+
       const remote = `leafnodes {
   remotes: [{url: "nats-leaf://leaf:${password}@${hub!.host}:${port}", account: APP}]
 }
 `
+
       return {
         [`${hub!.name}.conf`]: `${basics(hub!, 'hub')}${listener}\n${accounts}`,
         [`${leaf!.name}.conf`]: `${basics(leaf!, 'leaf')}${remote}\n${accounts}`,
@@ -91,7 +96,12 @@ export const templates: Record<TemplateName, Template> = {
       const {operatorMode} = await import('./operator-mode.ts')
       const {config, creds, seeds} = await operatorMode(name)
       const context = (user: string) =>
-        contextToText({...emptyContext, url: urlOf(server!), creds: resolve(folder, `${user}.creds`)})
+        contextToText({
+          ...emptyContext,
+          url: urlOf(server!),
+          creds: resolve(folder, `${user}.creds`),
+        })
+
       return {
         [`${server!.name}.conf`]: `${basics(server!)}${config}`,
         'app.json': context('app'),
@@ -120,7 +130,10 @@ const urlOf = ({host, port}: TemplateServer) => `nats://${host}:${port}`
 
 const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
 
-/** Listens on all interfaces unless the host is local: its public name may not belong to an interface. */
+/**
+ * Listens on all interfaces unless the host is local: its public name may not belong to an
+ * interface.
+ */
 const listenOn = (host: string) => (isLocal(host) ? host : '0.0.0.0')
 
 /** The first part of each configuration. */
@@ -139,7 +152,11 @@ jetstream {
 async function users(url: string, {ca}: Choices) {
   const passwords = {app: generatePassword(), sys: generatePassword()}
   // For these long random passwords, a higher cost would only slow down logins.
-  const [app, sys] = await Promise.all([hashPassword(passwords.app, 4), hashPassword(passwords.sys, 4)])
+  const [app, sys] = await Promise.all([
+    hashPassword(passwords.app, 4),
+    hashPassword(passwords.sys, 4),
+  ])
+
   const accounts = `# Hashes for more users: nats server passwd
 accounts {
   APP {
@@ -152,9 +169,16 @@ accounts {
 }
 system_account: SYS
 `
+
   const context = (user: 'app' | 'sys', to = url) => {
-    const login: Partial<Context> = {url: to, user, password: passwords[user], ca: ca && resolve(ca)}
+    const login: Partial<Context> = {
+      url: to,
+      user,
+      password: passwords[user],
+      ca: ca && resolve(ca),
+    }
     return contextToText({...emptyContext, ...login})
   }
+
   return {accounts, context, contexts: {'app.json': context('app'), 'sys.json': context('sys')}}
 }

@@ -49,24 +49,33 @@ export type TopReading = {
 }
 
 /**
- * Returns a function that reads the state of one server repeatedly, also after it restarts. The function takes the
- * options of CONNZ. It throws a CliError if the first request fails. If a later one fails, it returns the last reading
- * with the problem.
+ * Returns a function that reads the state of one server repeatedly, also after it restarts. The
+ * function takes the options of CONNZ. It throws a CliError if the first request fails. If a later
+ * one fails, it returns the last reading with the problem.
  *
  * @param wanted name or id of the server
  */
-export function createTopReader(servers: Servers, nc: NatsConnection, timeout: number, wanted: string) {
+export function createTopReader(
+  servers: Servers,
+  nc: NatsConnection,
+  timeout: number,
+  wanted: string,
+) {
   let name = wanted
   let id: string | undefined
   let last: TopReading | undefined
   let respondedAt = 0
+
   const ask = async (kind: 'VARZ' | 'CONNZ', options: object) => {
     const maxWait = last ? Math.min(timeout, MAX_WAIT_MS) : timeout
-    const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${kind}`, toJson(options), {timeout: maxWait})
+    const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${kind}`, toJson(options), {
+      timeout: maxWait,
+    })
     const answer = readAnswer(reply.string())
     if (isFault(answer)) throw new CliError(describeFaults([answer]))
     return answer
   }
+
   return async (options: object): Promise<TopReading> => {
     try {
       // The id changes with a restart.
@@ -77,7 +86,14 @@ export function createTopReader(servers: Servers, nc: NatsConnection, timeout: n
       const connections = list.connections.map((connection) => pick(connection, CONNECTION))
       const {time} = varz.server
       respondedAt = performance.now()
-      last = {time, server, rates: last && ratesOf(server, last, time), total: list.total, connections}
+
+      last = {
+        time,
+        server,
+        rates: last && ratesOf(server, last, time),
+        total: list.total,
+        connections,
+      }
       return last
     } catch (error) {
       if (!last) throw error
@@ -124,9 +140,15 @@ const ORDERS: {[order: string]: (connection: Connection) => number} = {
 export const SORT_ORDERS = Object.keys(ORDERS)
 
 /** The first connections by an order, then by id. */
-export function firstConnections(connections: Connection[], order: string, limit: number): Connection[] {
+export function firstConnections(
+  connections: Connection[],
+  order: string,
+  limit: number,
+): Connection[] {
   const value = ORDERS[order]!
-  return connections.toSorted((a, b) => value(b) - value(a) || Number(a.cid) - Number(b.cid)).slice(0, limit)
+  return connections
+    .toSorted((a, b) => value(b) - value(a) || Number(a.cid) - Number(b.cid))
+    .slice(0, limit)
 }
 
 export type TopView = {
@@ -153,16 +175,34 @@ const HEAD = [
   'LAST_ACTIVITY',
 ]
 const SUBSCRIPTIONS = HEAD.length
-const DROPPED_FIRST = ['LAST_ACTIVITY', 'VERSION', 'LANG', 'PENDING', 'UPTIME', 'SUBS', 'BYTES_FROM', 'BYTES_TO']
+const DROPPED_FIRST = [
+  'LAST_ACTIVITY',
+  'VERSION',
+  'LANG',
+  'PENDING',
+  'UPTIME',
+  'SUBS',
+  'BYTES_FROM',
+  'BYTES_TO',
+]
 
 /** The server, followed by its connections. */
-export function renderTop({server, rates, total, connections, problem}: TopReading, view: TopView): Span {
-  const {count, size} = view.raw ? {count: String, size: String} : {count: thousands, size: kibibytes}
+export function renderTop(
+  {server, rates, total, connections, problem}: TopReading,
+  view: TopView,
+): Span {
+  const {count, size} = view.raw
+    ? {count: String, size: String}
+    : {count: thousands, size: kibibytes}
   const traffic = (msgs: Integer, bytes: Integer, rate?: {msgs: number; bytes: number}) =>
     `Msgs: ${count(msgs)}  Bytes: ${size(bytes)}  ` +
     `Msgs/Sec: ${rate?.msgs.toFixed(1) ?? '-'}  Bytes/Sec: ${rate ? size(Math.round(rate.bytes)) : '-'}`
   const rows = rowsOf(connections, view, count, size)
-  const options = {shorten: [SUBSCRIPTIONS, 2, 0], drop: DROPPED_FIRST.map((title) => HEAD.indexOf(title))}
+  const options = {
+    shorten: [SUBSCRIPTIONS, 2, 0],
+    drop: DROPPED_FIRST.map((title) => HEAD.indexOf(title)),
+  }
+
   return styled`NATS server version ${server.version} (uptime: ${server.uptime})${problem ? `, ${problem}` : ''}
 Server: ${server.server_name}
   ID:   ${server.server_id}
@@ -175,14 +215,22 @@ ${renderTable('', headOf(view), rows, {...options, plain: true})}`
 }
 
 /** The connections only, with exact numbers. */
-export const renderDelimited = ({connections}: TopReading, view: TopView, delimiter: string): string =>
-  renderCsv(headOf(view), rowsOf(connections, view, String, String), delimiter)
+export const renderDelimited = (
+  {connections}: TopReading,
+  view: TopView,
+  delimiter: string,
+): string => renderCsv(headOf(view), rowsOf(connections, view, String, String), delimiter)
 
 const headOf = ({subs}: TopView) => (subs ? [...HEAD, 'SUBSCRIPTIONS'] : HEAD)
 
 type Format = (value: Integer) => string
 
-const rowsOf = (connections: Connection[], {subs, host}: TopView, count: Format, size: Format): string[][] =>
+const rowsOf = (
+  connections: Connection[],
+  {subs, host}: TopView,
+  count: Format,
+  size: Format,
+): string[][] =>
   connections.map((row) => [
     `${host(row.ip)}:${row.port}`,
     String(row.cid),
@@ -202,8 +250,13 @@ const rowsOf = (connections: Connection[], {subs, host}: TopView, count: Format,
 
 /** `94.1K`, or `941`. */
 const short = (base: number, units: string) => (value: Integer) => {
-  const power = Math.min(units.length, Math.floor(Math.log(Math.max(1, Number(value))) / Math.log(base)))
-  return power === 0 ? String(value) : `${(Number(value) / base ** power).toFixed(1)}${units[power - 1]}`
+  const power = Math.min(
+    units.length,
+    Math.floor(Math.log(Math.max(1, Number(value))) / Math.log(base)),
+  )
+  return power === 0
+    ? String(value)
+    : `${(Number(value) / base ** power).toFixed(1)}${units[power - 1]}`
 }
 const thousands = short(1000, 'KMBT')
 const kibibytes = short(1024, 'KMGT')
@@ -226,8 +279,12 @@ export class HostNames {
       )
       this.lookups.set(ip, lookup)
     }
+
     const done = new AbortController()
-    await Promise.race([Promise.all(this.lookups.values()), delay(LOOKUP_WAIT_MS, done.signal).catch(() => {})])
+    await Promise.race([
+      Promise.all(this.lookups.values()),
+      delay(LOOKUP_WAIT_MS, done.signal).catch(() => {}),
+    ])
     done.abort()
   }
 

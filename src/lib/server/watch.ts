@@ -17,18 +17,33 @@ const FRAME_LINES = 10
 /** For each value of --sort: a title, and the number that rows are ordered by, largest first. */
 export type WatchOrders<T> = {[key: string]: [title: string, value: (row: T) => Integer]}
 
-export const {interval} = withFallbacks({interval: duration({summary: 'Time between updates'})}, {interval: '2s'})
+export const {interval} = withFallbacks(
+  {interval: duration({summary: 'Time between updates'})},
+  {interval: '2s'},
+)
 
 /** @param first the order without --sort */
 export const activityFlags = <T>(orders: WatchOrders<T>, first: string) => ({
-  sort: Flags.string({options: Object.keys(orders), default: first, summary: 'Order of the rows, largest first'}),
-  number: count({char: 'n', default: 0, summary: 'Maximum number of rows; 0 for as many as fit the window'}),
+  sort: Flags.string({
+    options: Object.keys(orders),
+    default: first,
+    summary: 'Order of the rows, largest first',
+  }),
+  number: count({
+    char: 'n',
+    default: 0,
+    summary: 'Maximum number of rows; 0 for as many as fit the window',
+  }),
   interval,
 })
 
 /** Base of the commands that update a table until they are interrupted. */
 export abstract class WatchCommand<Round extends object> extends NatsCommand<Round> {
-  protected watch(next: () => Promise<Round>, draw: (round: Round) => Text, interval = INTERVAL_MS): Promise<void> {
+  protected watch(
+    next: () => Promise<Round>,
+    draw: (round: Round) => Text,
+    interval = INTERVAL_MS,
+  ): Promise<void> {
     return showLive(next, draw, {interval, interrupt: this.interrupt, json: this.jsonOutput})
   }
 }
@@ -40,7 +55,9 @@ export function largestFirst<T extends {name: string}>(
   {sort, number: limit}: {sort: string; number: number},
 ): T[] {
   const [, value] = orders[sort]!
-  const sorted = rows.toSorted((a, b) => compareIntegers(value(b), value(a)) || (a.name < b.name ? -1 : 1))
+  const sorted = rows.toSorted(
+    (a, b) => compareIntegers(value(b), value(a)) || (a.name < b.name ? -1 : 1),
+  )
   return limit === 0 ? sorted : sorted.slice(0, limit)
 }
 
@@ -55,7 +72,9 @@ export function trafficRate(
 ): WatchedTraffic | undefined {
   const msgs = before && perSecond(now.msgs, before.msgs, milliseconds)
   const size = before && perSecond(now.bytes, before.bytes, milliseconds)
-  return msgs === undefined || size === undefined ? undefined : {msgs: Math.round(msgs), bytes: Math.round(size)}
+  return msgs === undefined || size === undefined
+    ? undefined
+    : {msgs: Math.round(msgs), bytes: Math.round(size)}
 }
 
 /** `902 / 567 KiB`, or `-` if unknown. */
@@ -78,7 +97,11 @@ export function renderActivity<R extends {name: string}>(
 ): Text {
   const shown = isOutputTerminal() ? rows.slice(0, Math.max(1, windowRows() - FRAME_LINES)) : rows
   const title = `Top ${shown.length} ${what} activity by ${order} at ${dateTime(new Date())}`
-  const table = reportTable(title, columns, shown, {...layout, unknown: '-', shorten: ['name']}).text()
+  const table = reportTable(title, columns, shown, {
+    ...layout,
+    unknown: '-',
+    shorten: ['name'],
+  }).text()
   return missing.length === 0
     ? table
     : styled`${table}\n${counted(missing.length, 'server')} missing: ${describeFaults(missing)}`
@@ -89,7 +112,11 @@ export const MAX_AGE_MS = 35_000
 /** Stop waiting for slow servers after this time; their responses count in the next round. */
 const MAX_SILENCE_MS = 500
 
-/** `no answer for 12s`. @param respondedAt time of the last response, by the monotonic clock */
+/**
+ * `no answer for 12s`.
+ *
+ * @param respondedAt time of the last response, by the monotonic clock
+ */
 export const describeSilence = (respondedAt: number): string =>
   `no answer for ${goDuration(Math.round((performance.now() - respondedAt) / 1000) * 1000)}`
 
@@ -107,7 +134,10 @@ export class Poller<T> {
   private readonly servers: Servers
   private readonly question: Question
   private readonly read: (answer: Answer) => T
-  private readonly known = new Map<string, Sample<T> & {id: string; time: number; respondedAt: number}>()
+  private readonly known = new Map<
+    string,
+    Sample<T> & {id: string; time: number; respondedAt: number}
+  >()
   private restarts = 0
 
   /** @param read extracts the data to keep */
@@ -131,8 +161,11 @@ export class Poller<T> {
       .filter(({respondedAt}) => respondedAt < started)
       .map(({server, respondedAt}) => ({server, problem: describeSilence(respondedAt)}))
     const named = faults.filter(({server}) => server !== undefined && !this.known.has(server))
+
     // Faults without a name include the silent servers, and the earlier ids of restarted ones.
-    const unnamed = faults.filter(({server}) => server === undefined).slice(silent.length + this.restarts)
+    const unnamed = faults
+      .filter(({server}) => server === undefined)
+      .slice(silent.length + this.restarts)
     return {
       samples: all.filter(({respondedAt}) => now - respondedAt < MAX_AGE_MS),
       missing: [...silent, ...named, ...unnamed],
@@ -150,12 +183,22 @@ export class Poller<T> {
 
   private take(answer: Answer): void {
     const {name, id} = answer.server
-    const [server, time] = [name || id, Date.parse(answer.server.time)]
+    const server = name || id
+    const time = Date.parse(answer.server.time)
     const last = this.known.get(server)
     if (last && last.id !== id) this.restarts++
     const elapsed = last ? time - last.time : 0
     const respondedAt = performance.now()
-    this.known.set(server, {id, server, now: this.read(answer), before: last?.now, elapsed, time, respondedAt})
+
+    this.known.set(server, {
+      id,
+      server,
+      now: this.read(answer),
+      before: last?.now,
+      elapsed,
+      time,
+      respondedAt,
+    })
   }
 }
 
@@ -190,6 +233,7 @@ export class RequestCounts {
       if (at <= Math.floor(now / this.part) - PARTS) this.parts.delete(at)
       else for (const [key, count] of counts) sums.set(key, (sums.get(key) ?? 0) + count)
     }
+
     return [...sums]
       .sort(([a, most], [b, more]) => more - most || (a < b ? -1 : 1))
       .map(([key, requests]) => {
@@ -206,7 +250,10 @@ export class RequestCounts {
  * @param consumers whether to count each consumer separately, instead of as `*`
  * @param compact whether to omit `$JS.API.`
  */
-export function nameApiRequest(subject: string, {consumers, compact}: {consumers: boolean; compact: boolean}): string {
+export function nameApiRequest(
+  subject: string,
+  {consumers, compact}: {consumers: boolean; compact: boolean},
+): string {
   const [, prefix = '', request = ''] = /^(\$JS\.API\.)?(.*)$/s.exec(subject)!
   // DURABLE.CREATE and others have two tokens before the stream.
   const stream = /^CONSUMER\.(?:(?:DURABLE|MSG|LEADER)\.)?[^.]+\.[^.]+(?=\.)/.exec(request)?.[0]

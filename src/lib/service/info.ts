@@ -21,11 +21,17 @@ export function matchStats(infos: Info[], stats: Stats[]): {instances: Known[]; 
     .filter((instance) => !instance.stats)
     .map(({info}) => `${info.id} reported no statistics`)
   const known = new Set(infos.map(({id}) => id))
-  const withoutInfo = stats.filter(({id}) => !known.has(id)).map(({id}) => `${id} reported only statistics`)
+  const withoutInfo = stats
+    .filter(({id}) => !known.has(id))
+    .map(({id}) => `${id} reported only statistics`)
   return {instances, faults: [...withoutStats, ...withoutInfo]}
 }
 
-/** Keeps only endpoints whose names match. @throws NotFoundError that lists the endpoints if none matches */
+/**
+ * Keeps only endpoints whose names match.
+ *
+ * @throws NotFoundError that lists the endpoints if none matches
+ */
 export function withEndpoints(instances: Known[], pattern: RegExp): Known[] {
   const only = <T extends {endpoints: {name: string}[]}>(of: T): T => ({
     ...of,
@@ -33,12 +39,14 @@ export function withEndpoints(instances: Known[], pattern: RegExp): Known[] {
   })
   const found = instances.map(({info, stats}) => ({info: only(info), stats: stats && only(stats)}))
   if (found.some(({info}) => info.endpoints.length > 0)) return found
+
   const names = new Set(instances.flatMap(({info}) => info.endpoints.map(({name}) => name)))
   throw new NotFoundError(`no endpoint matches ${pattern} (available: ${[...names].join(', ')})`)
 }
 
 /**
- * Shows the instances of a service. Those with the same configuration share a block, with a table of their statistics.
+ * Shows the instances of a service. Those with the same configuration share a block, with a table
+ * of their statistics.
  */
 export function renderInfo(instances: Known[]): Text {
   const alike = new Map<string, Known[]>()
@@ -64,12 +72,21 @@ function renderAlike(instances: Known[]): Text {
     },
     {
       title: 'Endpoints',
-      rows: info.endpoints.flatMap((endpoint, i) => [...(i > 0 ? [null] : []), ...setupOf(endpoint)]),
+      rows: info.endpoints.flatMap((endpoint, i) => [
+        ...(i > 0 ? [null] : []),
+        ...setupOf(endpoint),
+      ]),
     },
   ]
-  if (isOne) return renderRecord('Service Information', [...sections, ...(stats ? statisticsOf(stats) : [])])
+  if (isOne) {
+    return renderRecord('Service Information', [...sections, ...(stats ? statisticsOf(stats) : [])])
+  }
+
   const statistics = instances.flatMap((instance) => instance.stats ?? [])
-  return join([renderRecord('Service Information', sections), renderStats(info.name, statistics)], '\n\n')
+  return join(
+    [renderRecord('Service Information', sections), renderStats(info.name, statistics)],
+    '\n\n',
+  )
 }
 
 const setupOf = ({name, subject, queue_group, metadata}: Info['endpoints'][number]): Row[] => [
@@ -85,8 +102,14 @@ const statisticsOf = ({started, endpoints}: Stats): Section[] => [
     title: `${endpoint.label} Endpoint Statistics`,
     indent: 2,
     rows: [
-      ['Requests', `${number(endpoint.num_requests)}${endpoint.queue_group && ` in group "${endpoint.queue_group}"`}`],
-      ['Processing Time', `${span(endpoint.processing_time)} (average ${span(endpoint.average_processing_time)})`],
+      [
+        'Requests',
+        `${number(endpoint.num_requests)}${endpoint.queue_group && ` in group "${endpoint.queue_group}"`}`,
+      ],
+      [
+        'Processing Time',
+        `${span(endpoint.processing_time)} (average ${span(endpoint.average_processing_time)})`,
+      ],
       ['Started', `${localTime(started)} (${age(started, Date.now())} ago)`],
       ['Errors', number(endpoint.num_errors)],
       ['Last Error', endpoint.last_error || undefined],
@@ -95,7 +118,8 @@ const statisticsOf = ({started, endpoints}: Stats): Section[] => [
   })),
 ]
 
-const dataLines = (data: unknown) => (isObject(data) ? linesOf(data) : data ? toJson(data) : undefined)
+const dataLines = (data: unknown) =>
+  isObject(data) ? linesOf(data) : data ? toJson(data) : undefined
 
 function linesOf(members: {[name: string]: unknown}): string[] | undefined {
   const lines = Object.entries(members).map(
@@ -112,17 +136,28 @@ export function renderInstances(instances: Info[], service?: string): Span {
     const isSame = before.version === version && before.description === description
     return isSame ? ['', '', id, ''] : ['', version, id, description]
   })
+
   const title = service === undefined ? 'All Services' : `${service} Service Instances`
-  return renderTable(title, ['Name', 'Version', 'ID', 'Description'], rows, {shorten: [3, 0], drop: [3, 1]})
+  return renderTable(title, ['Name', 'Version', 'ID', 'Description'], rows, {
+    shorten: [3, 0],
+    drop: [3, 1],
+  })
 }
 
-/** Shows the statistics of each endpoint and their totals, with the last errors if there are any. */
+/**
+ * Shows the statistics of each endpoint and their totals, with the last errors if there are any.
+ */
 export function renderStats(service: string, instances: Stats[]): Span {
-  const all = instances.flatMap(({id, endpoints}) => withLabels(endpoints).map((endpoint) => ({...endpoint, id})))
+  const all = instances.flatMap(({id, endpoints}) =>
+    withLabels(endpoints).map((endpoint) => ({...endpoint, id})),
+  )
   const withErrors = all.some((endpoint) => endpoint.last_error !== '')
   const sum = (field: 'num_requests' | 'num_errors' | 'processing_time') =>
     all.reduce((total, endpoint) => plus(total, readInteger(endpoint[field])), readInteger(0))
-  const [requests, errors, time] = [sum('num_requests'), sum('num_errors'), sum('processing_time')]
+  const requests = sum('num_requests')
+  const errors = sum('num_errors')
+  const time = sum('processing_time')
+
   const rows = all.map((endpoint, i) => [
     endpoint.id === all[i - 1]?.id ? '' : endpoint.id,
     endpoint.label,
@@ -133,26 +168,47 @@ export function renderStats(service: string, instances: Stats[]): Span {
     span(endpoint.average_processing_time),
     ...(withErrors ? [endpoint.last_error] : []),
   ])
+
   const mean = Number(time) / Math.max(1, Number(requests))
   const totals = ['', '', number(requests), '', number(errors), span(time), span(mean)]
-  const head = ['ID', 'Endpoint', 'Requests', 'Queue Group', 'Errors', 'Processing Time', 'Average Time']
-  return renderTable(`${service} Service Statistics`, withErrors ? [...head, 'Last Error'] : head, rows, {
-    totals: withErrors ? [...totals, ''] : totals,
-    shorten: [7],
-    drop: [3, 5, 6],
-  })
+  const head = [
+    'ID',
+    'Endpoint',
+    'Requests',
+    'Queue Group',
+    'Errors',
+    'Processing Time',
+    'Average Time',
+  ]
+
+  return renderTable(
+    `${service} Service Statistics`,
+    withErrors ? [...head, 'Last Error'] : head,
+    rows,
+    {
+      totals: withErrors ? [...totals, ''] : totals,
+      shorten: [7],
+      drop: [3, 5, 6],
+    },
+  )
 }
 
 export const instanceArgs = {
   service: Args.string({required: true, description: 'Name of the service'}),
   id: Args.string({description: 'Only the instance with this id'}),
 }
-export const instanceFlags = {id: filterFlag('ID', 'Only the instance with this id; the same as the argument')}
+export const instanceFlags = {
+  id: filterFlag('ID', 'Only the instance with this id; the same as the argument'),
+}
 
 /** @throws UsageError for an invalid name, or if the id is given as argument and flag */
-export function selectInstances({service, id}: {service: string; id?: string}, flags: {id?: string}): Whose {
-  if (id !== undefined && flags.id !== undefined)
+export function selectInstances(
+  {service, id}: {service: string; id?: string},
+  flags: {id?: string},
+): Whose {
+  if (id !== undefined && flags.id !== undefined) {
     throw new UsageError('the id is given twice: as an argument and by --id')
+  }
   const whose = {name: service, id: id ?? flags.id}
   checkName('service', service)
   if (whose.id !== undefined) checkName('instance', whose.id)

@@ -2,7 +2,13 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
 import {delay} from '../base/timer.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
-import {encodeHeaders, fromMsg, type HeaderList, type Message, parseHeaders} from '../message/headers.ts'
+import {
+  encodeHeaders,
+  fromMsg,
+  type HeaderList,
+  type Message,
+  parseHeaders,
+} from '../message/headers.ts'
 import {createHeaderBlock} from '../message/outgoing.ts'
 import {runProgram, splitCommand} from '../message/program.ts'
 import {compileHeaders, compileTemplate} from '../message/templates.ts'
@@ -36,17 +42,33 @@ export type RespondOptions = {
 /** Time for pending replies after `interrupt`. */
 const GRACE_MS = 500
 
-/** Replies to requests. @throws PermissionViolationError if the server refuses the subscription or a reply */
-export async function respond(nc: NatsConnection, answer: Answerer, options: RespondOptions): Promise<void> {
-  const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, onProblem} = options
+/**
+ * Replies to requests.
+ *
+ * @throws PermissionViolationError if the server refuses the subscription or a reply
+ */
+export async function respond(
+  nc: NatsConnection,
+  answer: Answerer,
+  options: RespondOptions,
+): Promise<void> {
+  const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, onProblem} =
+    options
   const deadline = new AbortController()
   signal.addEventListener('abort', options.onEnd)
   interrupt.addEventListener('abort', () => setTimeout(() => deadline.abort(), GRACE_MS).unref())
+
   // A server that does not respond must not delay the end.
-  const expired = new Promise<void>((resolve) => deadline.signal.addEventListener('abort', () => resolve()))
+  const expired = new Promise<void>((resolve) =>
+    deadline.signal.addEventListener('abort', () => resolve()),
+  )
 
   /** Sends the reply, and returns the problem if there is one. */
-  const respondTo = async (request: Message, number: number, reply: string): Promise<string | undefined> => {
+  const respondTo = async (
+    request: Message,
+    number: number,
+    reply: string,
+  ): Promise<string | undefined> => {
     const begun = performance.now()
     try {
       if (sleep) await delay(Math.random() * sleep, signal).catch(() => {})
@@ -67,13 +89,19 @@ export async function respond(nc: NatsConnection, answer: Answerer, options: Res
   const running = new Set<Promise<void>>()
   let number = 0
   let ready = false
+
   while (!signal.aborted && (count === 0 || number < count)) {
-    // The server ends the subscription after this many requests, so that other members of the queue group get the rest.
-    const subscription = nc.subscribe(subject, {queue: queue || undefined, max: count ? count - number : undefined})
+    // The server ends the subscription after this many requests, so that other members of the queue
+    // group get the rest.
+    const subscription = nc.subscribe(subject, {
+      queue: queue || undefined,
+      max: count ? count - number : undefined,
+    })
     const stop = () => void subscription.drain().catch(() => {})
     signal.addEventListener('abort', stop)
     void expired.then(() => subscription.unsubscribe())
     if (!ready) await nc.flush()
+
     // If the server has refused it, the loop below throws.
     if (!ready && !subscription.isClosed()) options.onReady()
     ready = true
@@ -84,10 +112,12 @@ export async function respond(nc: NatsConnection, answer: Answerer, options: Res
         onProblem('not answered: the message has no reply subject')
         continue
       }
+
       const responded = respondTo(request, number, request.reply)
       // Send the reply before showing the request.
       await undefined
       onRequest(request, number++)
+
       const done = responded.then((problem) => {
         running.delete(done)
         if (problem) onProblem(problem)
@@ -95,8 +125,10 @@ export async function respond(nc: NatsConnection, answer: Answerer, options: Res
       running.add(done)
       if (running.size >= concurrent) await Promise.race(running)
     }
+
     signal.removeEventListener('abort', stop)
   }
+
   if (!signal.aborted) options.onEnd()
   await Promise.all(running)
   await Promise.race([nc.flush(), expired])
@@ -113,7 +145,13 @@ function sendable({data, headers, problem}: ResponderAnswer, reply: string, limi
 }
 
 /** Without a body and a command, the request is returned. */
-type AnswerOptions = {body?: string; command?: string; echo?: boolean; header?: string[]; encoder?: BodyEncoder}
+type AnswerOptions = {
+  body?: string
+  command?: string
+  echo?: boolean
+  header?: string[]
+  encoder?: BodyEncoder
+}
 
 export type ResponderAnswer = {
   data: Uint8Array
@@ -135,17 +173,26 @@ export const MAX_COMMANDS = 16
 /** Linux limits each variable to 128 KiB (MAX_ARG_STRLEN), including its name. */
 const MAX_VARIABLE_SIZE = 128 * 1024 - 64
 
-/** Compiles the templates for replies. @throws UsageError for invalid or contradicting options */
+/**
+ * Compiles the templates for replies.
+ *
+ * @throws UsageError for invalid or contradicting options
+ */
 export function compileAnswer(options: AnswerOptions): Answerer {
   return encodeAnswers(compileBody(options), options.encoder)
 }
 
 function compileBody({body, command, echo, header, encoder}: AnswerOptions): Answerer {
-  if (body !== undefined && (command !== undefined || echo))
-    throw new UsageError(`a body and --${echo ? 'echo' : 'command'} contradict each other`, 'give one of them')
+  if (body !== undefined && (command !== undefined || echo)) {
+    throw new UsageError(
+      `a body and --${echo ? 'echo' : 'command'} contradict each other`,
+      'give one of them',
+    )
+  }
+
   const own = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
   if (command !== undefined) return compileCommand(command, own)
-  if (body === undefined)
+  if (body === undefined) {
     return (request, count) => ({
       data: request.data,
       headers: [
@@ -154,6 +201,8 @@ function compileBody({body, command, echo, header, encoder}: AnswerOptions): Ans
         ...(own.render({count, request}) ?? []),
       ],
     })
+  }
+
   const template = compileTemplate(body, 'body', {inReply: true})
   return (request, count) => ({
     data: Buffer.from(template.render({count, request})),
@@ -161,48 +210,73 @@ function compileBody({body, command, echo, header, encoder}: AnswerOptions): Ans
   })
 }
 
-/** Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that nobody waits. */
+/**
+ * Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that
+ * nobody waits.
+ */
 function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answerer {
   if (!encoder) return answer
+
   const encode = (reply: ResponderAnswer, {subject}: Message): ResponderAnswer => {
     if (reply.problem) return reply
+
     const headers = addMissingHeaders(reply.headers ?? [], encoder.headers)
     try {
       return {headers, data: encoder.encode(reply.data, subject, headers)}
     } catch (error) {
       const {message} = error as Error
-      return {data: Buffer.alloc(0), headers: serviceError(500, 'the reply could not be encoded'), problem: message}
+      return {
+        data: Buffer.alloc(0),
+        headers: serviceError(500, 'the reply could not be encoded'),
+        problem: message,
+      }
     }
   }
+
   return (request, count, signal) => {
     const reply = answer(request, count, signal)
-    return reply instanceof Promise ? reply.then((found) => encode(found, request)) : encode(reply, request)
+    return reply instanceof Promise
+      ? reply.then((found) => encode(found, request))
+      : encode(reply, request)
   }
 }
 
 /**
- * The command line is split before templates are filled in, so that a message can neither add arguments nor select the
- * program.
+ * The command line is split before templates are filled in, so that a message can neither add
+ * arguments nor select the program.
  */
 function compileCommand(command: string, own: ReturnType<typeof compileHeaders>): Answerer {
   const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
-  if (program.includes('{{')) throw new UsageError('--command: the program itself cannot be a template')
+  if (program.includes('{{')) {
+    throw new UsageError('--command: the program itself cannot be a template')
+  }
+
   const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))
   return async (request, count, signal) => {
     const values = {count, request}
     const argv = [program, ...args.map((arg) => arg.render(values))]
-    const {stdout, failure} = await runProgram(argv, request.data, {env: environment(request), signal})
+    const {stdout, failure} = await runProgram(argv, request.data, {
+      env: environment(request),
+      signal,
+    })
     const headers = own.render(values)
     if (!failure) return {data: stdout, headers}
+
     // Do not reveal the command line.
     const error = serviceError(500, `the command failed: ${failure}`)
-    return {data: Buffer.alloc(0), headers: [...(headers ?? []), ...error], problem: `${program}: ${failure}`}
+    return {
+      data: Buffer.alloc(0),
+      headers: [...(headers ?? []), ...error],
+      problem: `${program}: ${failure}`,
+    }
   }
 }
 
 /** The subject, and the body if a variable can contain it. stdin always has the body. */
 function environment({subject, data}: Message): Record<string, string> {
   const env: Record<string, string> = {NATS_REQUEST_SUBJECT: subject}
-  if (data.length <= MAX_VARIABLE_SIZE && !data.includes(0)) env.NATS_REQUEST_BODY = Buffer.from(data).toString()
+  if (data.length <= MAX_VARIABLE_SIZE && !data.includes(0)) {
+    env.NATS_REQUEST_BODY = Buffer.from(data).toString()
+  }
   return env
 }

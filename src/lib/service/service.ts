@@ -65,21 +65,35 @@ export class Endpoint {
 }
 
 /**
- * Answers `$SRV.PING`, `INFO` and `STATS` for all services, for the service and for this instance. Returns a function
- * that stops this.
+ * Answers `$SRV.PING`, `INFO` and `STATS` for all services, for the service and for this instance.
+ * Returns a function that stops this.
  */
-export function announce(nc: NatsConnection, service: ServiceFacts, endpoints: Endpoint[]): () => Promise<void> {
+export function announce(
+  nc: NatsConnection,
+  service: ServiceFacts,
+  endpoints: Endpoint[],
+): () => Promise<void> {
   const {description, ...self} = service
   const started = new Date().toISOString()
   const verbs = {
     PING: () => ({type: 'io.nats.micro.v1.ping_response'}),
-    INFO: () => ({type: 'io.nats.micro.v1.info_response', description, endpoints: endpoints.map(({info}) => info)}),
-    STATS: () => ({type: 'io.nats.micro.v1.stats_response', started, endpoints: endpoints.map(({stats}) => stats)}),
+    INFO: () => ({
+      type: 'io.nats.micro.v1.info_response',
+      description,
+      endpoints: endpoints.map(({info}) => info),
+    }),
+    STATS: () => ({
+      type: 'io.nats.micro.v1.stats_response',
+      started,
+      endpoints: endpoints.map(({stats}) => stats),
+    }),
   }
+
   const subscriptions = Object.entries(verbs).flatMap(([verb, describe]) =>
     ['', `.${self.name}`, `.${self.name}.${self.id}`].map((whose) =>
       nc.subscribe(`$SRV.${verb}${whose}`, {
-        callback: (error, request) => void (!error && request.respond(toJson({...self, ...describe()}))),
+        callback: (error, request) =>
+          void (!error && request.respond(toJson({...self, ...describe()}))),
       }),
     ),
   )

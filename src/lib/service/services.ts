@@ -47,42 +47,69 @@ export class Services {
   }
 
   /**
-   * Passes each response to `read` with its round trip time in milliseconds. The number of instances is unknown: the
-   * request ends after a silence, or when `read` returns true.
+   * Passes each response to `read` with its round trip time in milliseconds. The number of
+   * instances is unknown: the request ends after a silence, or when `read` returns true.
    *
    * @returns descriptions of invalid responses
    * @throws CliError if there is no such instance (3), or none responds (6)
    */
-  async ask<V extends keyof Answers>(verb: V, {name, id}: Whose, read: (answer: Answers[V], rtt: number) => unknown) {
+  async ask<V extends keyof Answers>(
+    verb: V,
+    {name, id}: Whose,
+    read: (answer: Answers[V], rtt: number) => unknown,
+  ) {
     const {nc, timeout} = this
     const subject = ['$SRV', verb, name, id].filter((token) => token !== undefined).join('.')
-    const options = {replies: 0, untilEmpty: false, timeout, gap: MIN_SILENCE_MS, silenceFactor: SILENCE_FACTOR}
+    const options = {
+      replies: 0,
+      untilEmpty: false,
+      timeout,
+      gap: MIN_SILENCE_MS,
+      silenceFactor: SILENCE_FACTOR,
+    }
+
     const known = new Set<string>()
     const faults: string[] = []
     try {
-      for await (const {message, rtt} of new Requester(nc).request({subject, data: new Uint8Array()}, options)) {
+      for await (const {message, rtt} of new Requester(nc).request(
+        {subject, data: new Uint8Array()},
+        options,
+      )) {
         const text = Buffer.from(message.data).toString()
         const answer = readAnswer(text, ANSWERS[verb])
-        if (!answer) faults.push(`${quote(text)} is not a valid response`)
-        else if (!known.has(answer.id)) {
+        if (!answer) {
+          faults.push(`${quote(text)} is not a valid response`)
+        } else if (!known.has(answer.id)) {
           known.add(answer.id)
           if (read(answer, rtt) === true || id !== undefined) break
         }
       }
     } catch (error) {
       if (!(error instanceof IncompleteAnswer)) throw error
-      throw error.exitCode === ExitCode.NoResponders ? notFound({name, id}) : silent(subject, timeout)
+      throw error.exitCode === ExitCode.NoResponders
+        ? notFound({name, id})
+        : silent(subject, timeout)
     }
+
     if (known.size === 0) throw new CliError(`no service answered: ${faults.join('; ')}`)
     return faults
   }
 
-  /** Returns all responses, sorted by service, version and ID. @throws as ask */
-  async all<V extends keyof Answers>(verb: V, whose: Whose): Promise<{instances: Answers[V][]; faults: string[]}> {
+  /**
+   * Returns all responses, sorted by service, version and ID.
+   *
+   * @throws as ask
+   */
+  async all<V extends keyof Answers>(
+    verb: V,
+    whose: Whose,
+  ): Promise<{instances: Answers[V][]; faults: string[]}> {
     const instances: Answers[V][] = []
     const faults = await this.ask(verb, whose, (instance) => void instances.push(instance))
     const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
-    instances.sort((a, b) => compare(a.name, b.name) || compare(a.version, b.version) || compare(a.id, b.id))
+    instances.sort(
+      (a, b) => compare(a.name, b.name) || compare(a.version, b.version) || compare(a.id, b.id),
+    )
     return {instances, faults}
   }
 }
@@ -94,7 +121,8 @@ function readAnswer<T extends typeof INSTANCE>(text: string, model: T): T | unde
 
 function notFound({name, id}: Whose): CliError {
   if (name === undefined) return new NotFoundError('no service instances found')
-  const what = id === undefined ? `there is no service ${name}` : `service ${name} has no instance ${id}`
+  const what =
+    id === undefined ? `there is no service ${name}` : `service ${name} has no instance ${id}`
   const command = id === undefined ? 'nats service list' : `nats service list ${name}`
   return new NotFoundError(`no service instances found: ${what}`, `\`${command}\` lists them`)
 }
@@ -108,11 +136,16 @@ const silent = (subject: string, timeout: number): CliError =>
 /** Returns a command's result, or fails with exit code 9 if there are faults. */
 export function complete<T>(result: T, faults: string[]): T {
   if (faults.length === 0) return result
-  throw new CliError(`the result is incomplete: ${faults.join('; ')}`, {exitCode: ExitCode.Partial, result})
+  throw new CliError(`the result is incomplete: ${faults.join('; ')}`, {
+    exitCode: ExitCode.Partial,
+    result,
+  })
 }
 
 /** Labels each endpoint with its name, or with its subject if several have the same name. */
-export const withLabels = <T extends {name: string; subject: string}>(endpoints: T[]): (T & {label: string})[] =>
+export const withLabels = <T extends {name: string; subject: string}>(
+  endpoints: T[],
+): (T & {label: string})[] =>
   endpoints.map((endpoint) => {
     const isOnly = endpoints.every((other) => other === endpoint || other.name !== endpoint.name)
     return {...endpoint, label: isOnly ? endpoint.name : endpoint.subject}
@@ -137,19 +170,29 @@ export async function findEndpoint(services: Services, name: string, wanted: str
   const [subject, ...others] = new Set(found.map((endpoint) => endpoint.subject))
   if (subject === undefined) {
     const available = [...new Set(offered.map((endpoint) => endpoint.name))].join(', ')
-    throw new NotFoundError(`service "${name}" has no endpoint "${wanted}" (available: ${available})`)
+    throw new NotFoundError(
+      `service "${name}" has no endpoint "${wanted}" (available: ${available})`,
+    )
   }
+
   if (others.length > 0) {
     const subjects = [subject, ...others].join(', ')
-    throw new UsageError(`service "${name}" has several endpoints "${wanted}"`, `name one by its subject: ${subjects}`)
+    throw new UsageError(
+      `service "${name}" has several endpoints "${wanted}"`,
+      `name one by its subject: ${subjects}`,
+    )
   }
-  if (/(^|\.)[*>](\.|$)/.test(subject))
+
+  if (/(^|\.)[*>](\.|$)/.test(subject)) {
     throw new UsageError(
       `endpoint "${wanted}" listens on many subjects, "${subject}"`,
       'send to one of them with `nats request`',
     )
+  }
+
   const groups = new Set(found.map((endpoint) => endpoint.queue_group).filter(Boolean))
   const alone = found.filter((endpoint) => !endpoint.queue_group)
+
   // Members of a queue group share the requests.
   return {subject, instances: found.length, replies: groups.size + alone.length}
 }

@@ -4,7 +4,10 @@ import {flagTableWithAliases} from '../flags/aliases.ts'
 import {globalFlags} from '../flags/flags.ts'
 
 /** What a command declares, from its help file. */
-type Declaration = {args?: {[name: string]: {multiple?: boolean}}; flags?: {[name: string]: FlagShape}}
+type Declaration = {
+  args?: {[name: string]: {multiple?: boolean}}
+  flags?: {[name: string]: FlagShape}
+}
 
 export type FoundCommand = {
   /** `kv:put` */
@@ -16,7 +19,10 @@ export type FoundCommand = {
 }
 
 /** Finds the command of a line, and what its words are, without running it. */
-export function findCommand(words: string[], {commands, readFile}: RunningProgram): FoundCommand | undefined {
+export function findCommand(
+  words: string[],
+  {commands, readFile}: RunningProgram,
+): FoundCommand | undefined {
   let node: Pick<Topic, 'id' | 'children'> & {names?: {[alias: string]: string}} = commands
   let declared: Declaration = {}
   let flags = flagTable(globalFlags)
@@ -30,6 +36,7 @@ export function findCommand(words: string[], {commands, readFile}: RunningProgra
       onlyArguments = true
       continue
     }
+
     if (!onlyArguments && /^-\D/.test(word)) {
       const {written, attached} = flagWord(word)
       fits &&= flags.has(written)
@@ -43,22 +50,29 @@ export function findCommand(words: string[], {commands, readFile}: RunningProgra
       positions.push(at)
       continue
     }
+
     node = child
     if (child.id === undefined) continue
+
     declared = JSON.parse(readFile(`help/${child.id.replaceAll(':', '/')}.json`))
     // Help files do not say whether -y stands for --force. If it does not, the command refuses it.
-    const force = declared.flags?.force && {force: {...declared.flags.force, onlySkipsQuestion: true}}
+    const force = declared.flags?.force && {
+      force: {...declared.flags.force, onlySkipsQuestion: true},
+    }
     flags = flagTableWithAliases({...globalFlags, ...declared.flags, ...force})
   }
+
   if (node.id === undefined) return undefined
 
   const all = Object.entries(declared.args ?? {})
   const [repeated] = all.find(([, {multiple}]) => multiple) ?? []
   const args = new Map<number, string>()
+
   for (const [index, at] of positions.entries()) {
     const name = all[index]?.[0] ?? repeated
     if (name !== undefined) args.set(at, name)
   }
+
   return {id: node.id, args, fits: fits && args.size === positions.length}
 }
 

@@ -8,7 +8,10 @@ const MAX_LINES = 1000
 /** The lines typed in a context, the newest last, in a file that only its owner can read. */
 const fileOf = (context = ''): string => join(dataHome(), 'nats', 'history', context || '.default')
 
-/** The saved lines, the newest first. Earlier versions saved more secrets, which the next change removes. */
+/**
+ * The saved lines, the newest first. Earlier versions saved more secrets, which the next change
+ * removes.
+ */
 export const readHistory = (context: string | undefined): string[] =>
   (readIfExists(fileOf(context)) ?? '')
     .split('\n')
@@ -16,15 +19,18 @@ export const readHistory = (context: string | undefined): string[] =>
     .reverse()
 
 /**
- * A line as it is saved; undefined if it has a secret, begins with a space like in bash, or cannot be written in one
- * line.
+ * A line as it is saved; undefined if it has a secret, begins with a space like in bash, or cannot
+ * be written in one line.
  */
 export function savedForm(line: string): string | undefined {
   const joined = line.replaceAll('\\\n', '').trimEnd()
   return joined === '' || /^\s|\n/.test(joined) || mayHaveSecret(joined) ? undefined : joined
 }
 
-/** Adds a line, unless it repeats the last one. A history that cannot be written is no reason to stop. */
+/**
+ * Adds a line, unless it repeats the last one. A history that cannot be written is no reason to
+ * stop.
+ */
 export function remember(context: string | undefined, line: string): void {
   const saved = savedForm(line)
   const lines = readHistory(context)

@@ -1,6 +1,9 @@
 import {hasSecret} from '../base/secrets.ts'
 
-/** Forms of secrets in a line without quotes. They are bounded so that long lines are searched in linear time. */
+/**
+ * Forms of secrets in a line without quotes. They are bounded so that long lines are searched in
+ * linear time.
+ */
 const SECRETS = [
   // The name of a variable does not tell whether its value is a secret: NATS_USER can be a token.
   /(?:^|[\s;&|(!])[A-Z_][A-Z\d_]{0,100}=\S/,
@@ -21,12 +24,18 @@ const SECRETS = [
 /** After the first pattern, the second is a secret. */
 const PAIRS: [RegExp, RegExp][] = [
   // Addresses with a token: `-s TOKEN@host`.
-  [/(?:^|\s)(?:-[a-z]{0,9}s|--[\w-]{0,40}(?:server|proxy|url))|(?:url|proxy|server)s?=|:\/\//i, /@/],
+  [
+    /(?:^|\s)(?:-[a-z]{0,9}s|--[\w-]{0,40}(?:server|proxy|url))|(?:url|proxy|server)s?=|:\/\//i,
+    /@/,
+  ],
   // Short flags for passwords: `server passwd -p`, and those of other programs, such as `curl -u`.
   [/\bpasswd\b|^!|\|/, /\s-[a-zA-Z]{0,9}[pu]/],
 ]
 
-/** Whether a line of the shell may contain a secret. In doubt it does: a line that is not saved costs little. */
+/**
+ * Whether a line of the shell may contain a secret. In doubt it does: a line that is not saved
+ * costs little.
+ */
 export function mayHaveSecret(line: string): boolean {
   // The shell removes quotes before a command sees its flags: `"--password" …`.
   const plain = line.replace(/['"\\]/g, '')

@@ -20,14 +20,17 @@ type Variables = {[name: string]: string | undefined}
 
 /** The variable of a flag, and its key in a context. */
 const placesOf = (flag: string): {env?: string; key?: string} =>
-  flag === 'tlsfirst' ? {key: 'tls_first'} : ((textSettings as {[flag: string]: object})[flag] ?? {})
+  flag === 'tlsfirst'
+    ? {key: 'tls_first'}
+    : ((textSettings as {[flag: string]: object})[flag] ?? {})
 
 /** Settings that belong to a context, and must not be mixed with those of another one. */
 const ofContext = Object.keys(globalFlags).filter((flag) => placesOf(flag).key && flag !== 'colors')
 
 /**
- * The settings of a shell: global flags for all commands, and the context as it was when the shell began or `use` named
- * it. The context is kept in the environment of this process, where commands, completion and other programs find it.
+ * The settings of a shell: global flags for all commands, and the context as it was when the shell
+ * began or `use` named it. The context is kept in the environment of this process, where commands,
+ * completion and other programs find it.
  */
 export class ShellSettings {
   /** Global flags by their names, as words. */
@@ -39,7 +42,9 @@ export class ShellSettings {
   constructor(words: string[]) {
     this.flags = readFlags(words)
     const [, name] = this.flags.get('context') ?? []
-    setVariables(keepContext(contextInUse({context: name, 'no-context': this.flags.has('no-context')})))
+    setVariables(
+      keepContext(contextInUse({context: name, 'no-context': this.flags.has('no-context')})),
+    )
     this.seen = this.readState()
   }
 
@@ -53,15 +58,22 @@ export class ShellSettings {
     const {seen, context} = this
     const {selected, text} = this.readState()
     this.seen = {selected, text}
+
     const changes: string[] = []
-    if (selected !== seen.selected && selected !== undefined && selected !== context?.name)
-      changes.push(`context "${selected}" is selected now, but not in this shell: to use it, type \`use ${selected}\``)
-    if (context && text !== seen.text)
+    if (selected !== seen.selected && selected !== undefined && selected !== context?.name) {
+      changes.push(
+        `context "${selected}" is selected now, but not in this shell: to use it, type \`use ${selected}\``,
+      )
+    }
+
+    if (context && text !== seen.text) {
       changes.push(
         text === undefined
           ? `context "${context.name}" was removed; this shell continues with its settings`
           : `context "${context.name}" was changed; to apply that to this shell, type \`use ${context.name}\``,
       )
+    }
+
     return changes
   }
 
@@ -77,11 +89,18 @@ export class ShellSettings {
 
   /** @throws UsageError for an invalid setting */
   private resolve(): Settings {
-    const given = [...this.flags].map(([name, [written, value]]) => [name, value ?? !written!.startsWith('--no-')])
+    const given = [...this.flags].map(([name, [written, value]]) => [
+      name,
+      value ?? !written!.startsWith('--no-'),
+    ])
     return resolveSettings(Object.fromEntries(given), process.env, this.context)
   }
 
-  /** Uses only the settings of a context. @throws NotFoundError (3), UsageError for an invalid setting */
+  /**
+   * Uses only the settings of a context.
+   *
+   * @throws NotFoundError (3), UsageError for an invalid setting
+   */
   use(name: string): void {
     const saved = findContext(name)
     this.change(() => {
@@ -95,7 +114,11 @@ export class ShellSettings {
     this.seen = this.readState()
   }
 
-  /** Adds flags. @throws UsageError for an invalid one; then nothing is changed */
+  /**
+   * Adds flags.
+   *
+   * @throws UsageError for an invalid one; then nothing is changed
+   */
   set(words: string[]): void {
     const added = readFlags(words)
     this.change(() => {
@@ -109,7 +132,11 @@ export class ShellSettings {
     })
   }
 
-  /** Removes flags, which are named with or without dashes. @throws UsageError for an unknown one */
+  /**
+   * Removes flags, which are named with or without dashes.
+   *
+   * @throws UsageError for an unknown one
+   */
   unset(names: string[]): void {
     const flags = names.map((name) => find('unset', name.startsWith('-') ? name : `--${name}`).name)
     if (flags.length === 0) throw new UsageError('unset needs the name of a flag', 'see: set')
@@ -128,7 +155,9 @@ export class ShellSettings {
       this.resolve()
     } catch (error) {
       this.flags = flags
-      for (const name of Object.keys(process.env)) if (!(name in variables)) delete process.env[name]
+      for (const name of Object.keys(process.env)) {
+        if (!(name in variables)) delete process.env[name]
+      }
       setVariables(variables)
       throw error
     }
@@ -136,7 +165,9 @@ export class ShellSettings {
 
   /** The flags for commands in this process. */
   get words(): string[] {
-    return [...this.flags].flatMap(([name, written]) => (/^(no-)?context$/.test(name) ? [] : written))
+    return [...this.flags].flatMap(([name, written]) =>
+      /^(no-)?context$/.test(name) ? [] : written,
+    )
   }
 
   /** The flags without secrets. */
@@ -149,8 +180,8 @@ export class ShellSettings {
   }
 
   /**
-   * The settings for programs: variables, which other users cannot read, and flags that have no variable. These are
-   * also part of the context, for programs that run `nats` themselves.
+   * The settings for programs: variables, which other users cannot read, and flags that have no
+   * variable. These are also part of the context, for programs that run `nats` themselves.
    */
   forPrograms(): {words: string[]; env: Variables} {
     const {words, env} = withoutSecrets(this.words, () => true)
@@ -160,32 +191,40 @@ export class ShellSettings {
       return key && !variable ? [[key, value ?? !written!.startsWith('--no-')]] : []
     })
     if (added.length === 0) return {words, env}
+
     const merged = {...emptyContext, ...context?.context, ...Object.fromEntries(added)} as Context
     return {words, env: {...env, ...keepContext({name: '', path: '', ...context, context: merged})}}
   }
 }
 
-/** Moves the values of global flags to variables, because all users can read the flags of a process. */
+/**
+ * Moves the values of global flags to variables, because all users can read the flags of a process.
+ */
 export function withoutSecrets(
   argv: string[],
-  isMoved = (name: string, value: string) => isSecretName(name) || name === 'user' || maskValue(name, value) !== value,
+  isMoved = (name: string, value: string) =>
+    isSecretName(name) || name === 'user' || maskValue(name, value) !== value,
 ): {words: string[]; env: Variables} {
   const words: string[] = []
   const env: Variables = {}
   for (let i = 0; i < argv.length; i++) {
     const word = argv[i]!
     if (word === '--') return {words: words.concat(argv.slice(i)), env}
+
     const {written, attached} = flagWord(word)
     const flag = word.startsWith('-') ? FLAGS.get(written) : undefined
     const value = attached ? word.slice(written.length).replace(/^=/, '') : argv[i + 1]
     const {env: variable} = placesOf(flag?.name ?? '')
+
     if (!flag || !variable || value === undefined || !isMoved(flag.name, value)) {
       words.push(word)
       continue
     }
+
     env[variable] = value
     if (!attached) i++
   }
+
   return {words, env}
 }
 
@@ -196,17 +235,28 @@ const maskValue = (flag: string, value: string): string =>
 function find(action: string, written: string): FlagShape & {name: string} {
   const flag = FLAGS.get(written)
   if (flag) return flag
-  throw new UsageError(`${action}: ${shownFlag(written)} is not a flag that all commands have`, 'see: help flags')
+  throw new UsageError(
+    `${action}: ${shownFlag(written)} is not a flag that all commands have`,
+    'see: help flags',
+  )
 }
 
-/** Reads global flags. A later one replaces an earlier one. @throws UsageError */
+/**
+ * Reads global flags. A later one replaces an earlier one.
+ *
+ * @throws UsageError
+ */
 function readFlags(words: string[]): Map<string, string[]> {
   const flags = new Map<string, string[]>()
   for (let i = 0; i < words.length; i++) {
     const {written, attached} = flagWord(words[i]!)
     const flag = find('set', written)
     const isOption = flag.type === 'option'
-    const value = attached ? words[i]!.slice(written.length).replace(/^=/, '') : isOption ? words[++i] : undefined
+    const value = attached
+      ? words[i]!.slice(written.length).replace(/^=/, '')
+      : isOption
+        ? words[++i]
+        : undefined
     if (isOption && value === undefined) throw new UsageError(`set: ${written} needs a value`)
     flags.set(flag.name, value === undefined ? [written] : [written, value])
   }

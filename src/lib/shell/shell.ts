@@ -17,7 +17,14 @@ import {isolate} from './isolation.ts'
 import {readHistory} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
 import {hasSwitch, isSwitch} from './switches.ts'
-import {getWordText, type PipelineStep, parseLine, unquote, withoutProgram, wordsBefore} from './syntax.ts'
+import {
+  getWordText,
+  type PipelineStep,
+  parseLine,
+  unquote,
+  withoutProgram,
+  wordsBefore,
+} from './syntax.ts'
 
 /** Commands of the shell itself, with their arguments and descriptions. */
 const OWN: {[name: string]: [string, string]} = {
@@ -40,11 +47,12 @@ const HELP = [
 ]
 
 /** Words that only a shell can run: keywords and assignments. */
-const OF_SHELL = /^(cd|for|if|while|until|case|function|do|done|then|else|fi|esac|source|eval|alias|\.|\[|\{|\w+=.*)$/s
+const OF_SHELL =
+  /^(cd|for|if|while|until|case|function|do|done|then|else|fi|esac|source|eval|alias|\.|\[|\{|\w+=.*)$/s
 
 /**
- * The environment variable that passes a line to the user's shell, because all users can read the arguments of a
- * process.
+ * The environment variable that passes a line to the user's shell, because all users can read the
+ * arguments of a process.
  */
 const LINE = 'NATS_SHELL_LINE'
 
@@ -53,7 +61,10 @@ type Options = {
   /** Global flags of `nats shell`, for all commands. */
   flags: string[]
   warn: (text: string) => void
-  /** Refuse `use`, `set` and `unset`, because the user sees data that belongs to the current settings. */
+  /**
+   * Refuse `use`, `set` and `unset`, because the user sees data that belongs to the current
+   * settings.
+   */
   isFixed?: boolean
   /** The lines come from stdin, which commands must not read. Opens what they read instead. */
   input?: () => Readable
@@ -73,7 +84,10 @@ export class Shell implements Session {
   signal: NodeJS.Signals | undefined
   /** The number after `exit`. */
   exitCode = 0
-  /** Whether the last line failed to switch the server, so that further lines would act on the wrong one. */
+  /**
+   * Whether the last line failed to switch the server, so that further lines would act on the wrong
+   * one.
+   */
   hasFailedSwitch = false
 
   /** @throws any error of the context in use */
@@ -88,7 +102,10 @@ export class Shell implements Session {
     return this.settings.context?.name
   }
 
-  /** What commands connect to: the name of the context, or the address of a server that was given otherwise. */
+  /**
+   * What commands connect to: the name of the context, or the address of a server that was given
+   * otherwise.
+   */
   get place(): string {
     return this.settings.place
   }
@@ -98,7 +115,11 @@ export class Shell implements Session {
     return this.settings.ignoredChanges()
   }
 
-  /** Runs a line, and prints its errors. @returns its exit code, or `exit` */
+  /**
+   * Runs a line, and prints its errors.
+   *
+   * @returns its exit code, or `exit`
+   */
   async run(line: string): Promise<number | 'exit'> {
     this.signal = undefined
     this.isRunning = true
@@ -107,6 +128,7 @@ export class Shell implements Session {
       this.signal ??= signal
       if (isFirst || signal === 'SIGINT') this.pass(signal)
     }
+
     for (const signal of SIGNALS) process.on(signal, listen)
     const result = await this.report(() => this.runLine(line))
     for (const signal of SIGNALS) process.off(signal, listen)
@@ -131,10 +153,19 @@ export class Shell implements Session {
     this.hasFailedSwitch = hasSwitch(text, program)
     const line = parseLine(text, this.isCommand)
     refuseAmbiguous(text, program)
-    if (line.kind === 'steps')
-      return this.runSteps(line.steps.map(({after, words}) => ({after, words: withoutProgram(words)})))
+    if (line.kind === 'steps') {
+      return this.runSteps(
+        line.steps.map(({after, words}) => ({after, words: withoutProgram(words)})),
+      )
+    }
+
     const own = line.names.find((name) => Object.hasOwn(OWN, name) || name === 'quit')
-    if (own) throw new UsageError(`${own} works only without pipes and redirections`, 'write it in a line of its own')
+    if (own) {
+      throw new UsageError(
+        `${own} works only without pipes and redirections`,
+        'write it in a line of its own',
+      )
+    }
 
     const code = await this.runScript(line.script)
     this.hasFailedSwitch &&= code !== 0
@@ -150,6 +181,7 @@ export class Shell implements Session {
 
     let failed = 0
     let code = 0
+
     /** The exit code of the last switch, or of the failure that skipped it. */
     let switchCode = 0
     for (const {after, words} of steps) {
@@ -157,6 +189,7 @@ export class Shell implements Session {
         failed ||= code || switchCode
         if (switchCode || (failed && this.options.stopsAtFailure)) break
       }
+
       const isSkipped = after !== ';' && (after === '&&') !== (code === 0)
       if (!isSkipped) {
         const result = await this.report(() => this.runStep(words))
@@ -164,6 +197,7 @@ export class Shell implements Session {
         code = result
         if (this.signal) return toExitCode(this.signal)
       }
+
       if ((!isSkipped || code !== 0) && isSwitch(words, this.options.program)) switchCode = code
     }
 
@@ -174,29 +208,42 @@ export class Shell implements Session {
   private readonly isCommand = (name: string): boolean => {
     const {commands} = this.options.program
     const isOwn = Object.hasOwn(OWN, name) || OTHER_NAMES.includes(name)
-    if (isOwn || Object.hasOwn(commands.children, name) || Object.hasOwn(commands.names, name)) return true
+    if (isOwn || Object.hasOwn(commands.children, name) || Object.hasOwn(commands.names, name)) {
+      return true
+    }
     return listPlugins(commands).some((plugin) => plugin.name === name)
   }
 
   /** Reports an unknown command. */
   private refuse(name: string): Promise<number> {
-    if (OF_SHELL.test(name) || locate(name))
-      throw new UsageError(`unknown command ${quote(name)}`, 'to run the line in your shell, begin it with !')
+    if (OF_SHELL.test(name) || locate(name)) {
+      throw new UsageError(
+        `unknown command ${quote(name)}`,
+        'to run the line in your shell, begin it with !',
+      )
+    }
     return this.options.program.run([name], this)
   }
 
   private async runStep(words: string[]): Promise<number | 'exit'> {
     const {isFixed, program, input} = this.options
     const [name = '', ...args] = words
-    if (isFixed && ['use', 'set', 'unset'].includes(name))
-      throw new UsageError(`${name} does not work here`, 'press c in nats browse to switch to another context')
+    if (isFixed && ['use', 'set', 'unset'].includes(name)) {
+      throw new UsageError(
+        `${name} does not work here`,
+        'press c in nats browse to switch to another context',
+      )
+    }
+
     switch (name) {
       case 'exit':
       case 'quit':
         this.exitCode = Number(args[0] ?? 0) & 255
         return 'exit'
       case 'use':
-        if (args.length !== 1) throw new UsageError('use needs the name of a context', 'see: context ls')
+        if (args.length !== 1) {
+          throw new UsageError('use needs the name of a context', 'see: context ls')
+        }
         this.settings.use(args[0]!)
         return 0
       case 'set':
@@ -214,6 +261,7 @@ export class Shell implements Session {
         flush()
         return 0
     }
+
     const argv = name === '?' ? ['help', ...args] : words
     const kept = await this.pool.sockets()
     const code = await isolate(() => program.run([...this.settings.words, ...argv], this), {
@@ -254,8 +302,8 @@ export class Shell implements Session {
   }
 
   /**
-   * @param signalAll forwards a signal to all programs that the command has started; returns false if that is not
-   *   possible
+   * @param signalAll forwards a signal to all programs that the command has started; returns false
+   *   if that is not possible
    */
   private async runProgram(
     argv: string[],
@@ -267,6 +315,7 @@ export class Shell implements Session {
         if (signal === 'SIGINT' || !signalAll(signal)) pass(signal)
       }
     }
+
     // The program must not outlive this process.
     const end = () => this.pass('SIGTERM')
     process.once('exit', end)
@@ -284,10 +333,15 @@ export class Shell implements Session {
     return this.settings.shown
   }
 
-  /** Completes a line. @returns the candidates for its last word, and that word */
+  /**
+   * Completes a line.
+   *
+   * @returns the candidates for its last word, and that word
+   */
   async complete(line: string): Promise<[string[], string]> {
     const before = wordsBefore(line)
     if (!before) return [[], line]
+
     const {last} = before
     const words = withoutProgram(before.words)
     const word = getWordText(unquote(last))
@@ -319,7 +373,9 @@ function print(lines: string[]): void {
 export const globalWords = (flags: GlobalFlags): string[] =>
   Object.entries(flags).flatMap(([name, value]) => {
     if (!(name in globalFlags) || value === undefined) return []
-    return typeof value === 'boolean' ? [value ? `--${name}` : `--no-${name}`] : [`--${name}`, String(value)]
+    return typeof value === 'boolean'
+      ? [value ? `--${name}` : `--no-${name}`]
+      : [`--${name}`, String(value)]
   })
 
 /** The files and folders that begin with a path. */

@@ -29,4 +29,5 @@ export function hasSwitch(line: string, program: RunningProgram): boolean {
 
 /** `set staging` has no flag, and is probably meant as `use`. */
 const areHarmless = (flags: string[]): boolean =>
-  flags.length > 0 && flags.every((flag) => HARMLESS.includes(flagWord(flag).written.replace(/^-+/, '')))
+  flags.length > 0 &&
+  flags.every((flag) => HARMLESS.includes(flagWord(flag).written.replace(/^-+/, '')))

@@ -9,10 +9,12 @@ type Word = Piece[]
 export type PipelineStep = {after: ';' | '&&' | '||'; words: string[]}
 
 /**
- * What a line means: commands of this program, or a script for the user's shell. `names` are the commands of this
- * program in the script.
+ * What a line means: commands of this program, or a script for the user's shell. `names` are the
+ * commands of this program in the script.
  */
-export type ShellLine = {kind: 'steps'; steps: PipelineStep[]} | {kind: 'script'; script: string; names: string[]}
+export type ShellLine =
+  | {kind: 'steps'; steps: PipelineStep[]}
+  | {kind: 'script'; script: string; names: string[]}
 
 /** The line continues in the next one. */
 export class Unfinished extends UsageError {
@@ -49,13 +51,18 @@ const ALL_SUBJECTS = />(?![|&])(?=[^\S\n]*(?:[\n;&|#]|$))/y
 /** The end of a subject such as `orders.>`. */
 const WILDCARD = /(?<=\.)>(?=[\s;&|]|$)/y
 
-/** Splits a text into commands, by the rules of POSIX shells except for subjects. @throws Unfinished, UsageError */
+/**
+ * Splits a text into commands, by the rules of POSIX shells except for subjects.
+ *
+ * @throws Unfinished, UsageError
+ */
 function split(text: string): Part[] {
   const parts: Part[] = []
   /** The ends of here-documents, which begin in the next line. */
   const documents: string[] = []
   let at = 0
   let part: Part = {after: ';', from: 0, to: 0, words: []}
+
   /** The last pipe, `&&` or `||`, if no command follows yet. */
   let open = ''
   const take = (pattern: RegExp): string => {
@@ -64,6 +71,7 @@ function split(text: string): Part[] {
     at += found.length
     return found
   }
+
   const word = (): string => {
     const from = at
     for (;;) {
@@ -79,36 +87,52 @@ function split(text: string): Part[] {
     const begin = at
     const separator = take(SEPARATOR)
     if (separator === '\n' && open) continue
+
     if (separator || at >= text.length) {
       const isEmpty = part.words.length === 0 && part.operator === undefined
-      if (isEmpty && separator && separator !== '\n') throw new UsageError(`a command is missing before ${separator}`)
-      if (open) throw new Unfinished(`a command is missing after ${open}`, (line) => /^\s*[^\s#]/.test(line))
+      if (isEmpty && separator && separator !== '\n') {
+        throw new UsageError(`a command is missing before ${separator}`)
+      }
+      if (open) {
+        throw new Unfinished(`a command is missing after ${open}`, (line) =>
+          /^\s*[^\s#]/.test(line),
+        )
+      }
+
       if (!isEmpty) parts.push({...part, to: begin})
       if (separator === '\n') for (const end of documents.splice(0)) at = documentEnd(text, at, end)
       if (documents.length > 0) throw unfinishedDocument(documents[0]!)
       if (!separator) return parts
+
       open = separator.length === 2 ? separator : ''
       part = {after: open ? (separator as '&&') : ';', from: at, to: at, words: []}
       continue
     }
+
     if (take(ALL_SUBJECTS)) {
       open = ''
       if (part.operator === undefined) part.words.push('>')
       continue
     }
+
     const pipe = take(PIPE)
     const redirection = pipe ? '' : take(REDIRECTION)
     if (pipe || redirection) {
       part.operator ??= begin
       open = pipe
-      if (redirection.endsWith('>') && /^\s*-/.test(text.slice(at, at + 100)))
+      if (redirection.endsWith('>') && /^\s*-/.test(text.slice(at, at + 100))) {
         part.problem ??= new UsageError('a flag follows >', "write the subject in quotes: '>'")
+      }
+
       take(BLANKS)
       // Without a word after it, `<<` shifts a number: `$((1 << 2))`.
-      if (/^\d*<<-?$/.test(redirection) && /['"\\\p{L}_]/u.test(text[at] ?? ''))
+      if (/^\d*<<-?$/.test(redirection) && /['"\\\p{L}_]/u.test(text[at] ?? '')) {
         documents.push(redirection.at(-1) + word().replace(/['"\\]/g, ''))
+      }
+
       continue
     }
+
     if (text[at] === '&') {
       at++
       part.operator ??= begin
@@ -118,15 +142,18 @@ function split(text: string): Part[] {
       )
       continue
     }
+
     const written = word()
     open = ''
     if (part.operator !== undefined) continue
+
     part.words.push(written)
-    if (/[<>]/.test(text[at] ?? ''))
+    if (/[<>]/.test(text[at] ?? '')) {
       part.problem ??= new UsageError(
         `${text[at]} is part of a word`,
         'put the word in quotes, or a space before the redirection',
       )
+    }
   }
 }
 
@@ -137,17 +164,23 @@ function quoteEnd(text: string, from: number): number {
     if (from + 1 < text.length) return from + 2
     throw new Unfinished('nothing follows the \\ at the end', () => true)
   }
+
   for (let at = from + 1; at < text.length; at++) {
     if (quote === "'") at = text.indexOf(quote, at)
     if (at < 0) break
     if (text[at] === quote) return at + 1
     if (text[at] === '\\') at++
   }
+
   // The error does not quote the text, which may be a secret.
   throw new Unfinished('a quote is not closed', (line) => line.includes(quote))
 }
 
-/** The end of a here-document. @param end its last line; after `-`, tabs may precede that */
+/**
+ * The end of a here-document.
+ *
+ * @param end its last line; after `-`, tabs may precede that
+ */
 function documentEnd(text: string, from: number, end: string): number {
   for (let at = from; at < text.length; ) {
     const newline = text.indexOf('\n', at)
@@ -158,12 +191,18 @@ function documentEnd(text: string, from: number, end: string): number {
   throw unfinishedDocument(end)
 }
 
-const isEnd = (line: string, end: string) => (end[0] === '-' ? line.replace(/^\t+/, '') : line) === end.slice(1)
+const isEnd = (line: string, end: string) =>
+  (end[0] === '-' ? line.replace(/^\t+/, '') : line) === end.slice(1)
 
 const unfinishedDocument = (end: string) =>
-  new Unfinished(`the line ${end.slice(1)} is missing, which ends the text after <<`, (line) => isEnd(line, end))
+  new Unfinished(`the line ${end.slice(1)} is missing, which ends the text after <<`, (line) =>
+    isEnd(line, end),
+  )
 
-/** Prefixes of NATS subjects and names of accounts. They are text, although they look like variables. */
+/**
+ * Prefixes of NATS subjects and names of accounts. They are text, although they look like
+ * variables.
+ */
 const NATS_NAMES = ['G', 'JS', 'KV', 'MQTT', 'O', 'SRV', 'SYS']
 
 /** The home folder at the beginning of a word, or of the value in NAME=VALUE. */
@@ -174,7 +213,11 @@ const PLAIN_TEXT = /[^'"\\$`~]+/y
 
 const VARIABLE = /\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/y
 
-/** Removes the quotes of a word. @throws UsageError for what only a shell can replace, such as `$(date)` */
+/**
+ * Removes the quotes of a word.
+ *
+ * @throws UsageError for what only a shell can replace, such as `$(date)`
+ */
 export function unquote(written: string): Word {
   const word: Word = []
   let text = ''
@@ -187,12 +230,14 @@ export function unquote(written: string): Word {
     word.push(piece)
     text = ''
   }
+
   const home = HOME.exec(written)?.index
   let isQuoted = false
   for (let at = 0; at < written.length; at++) {
     const character = written[at]!
     const next = written[at + 1] ?? ''
     PLAIN_TEXT.lastIndex = at
+
     const [plain] = PLAIN_TEXT.exec(written) ?? []
     if (plain) {
       add(plain)
@@ -214,17 +259,20 @@ export function unquote(written: string): Word {
     ) {
       VARIABLE.lastIndex = at
       const [whole, bare = '', braced] = VARIABLE.exec(written) ?? []
-      if (!whole)
+      if (!whole) {
         throw new UsageError(
           `${character}${character === '$' ? next : ''} works only in your shell`,
           "put the text in single quotes ('); to run the line in your shell, begin it with !nats",
         )
+      }
+
       add(NATS_NAMES.includes(bare) ? natsName(bare) : {variable: braced ?? bare})
       at += whole.length - 1
     } else {
       add(character)
     }
   }
+
   if (text || word.length === 0) word.push(text)
   return word
 }
@@ -248,17 +296,25 @@ export const getWordText = (word: Word): string =>
       if (typeof piece === 'string') return piece
       const value = process.env[piece.variable]
       if (value !== undefined) return value
-      throw new UsageError(`the variable ${piece.variable} is not set`, `for the text, write '$${piece.variable}'`)
+      throw new UsageError(
+        `the variable ${piece.variable} is not set`,
+        `for the text, write '$${piece.variable}'`,
+      )
     })
     .join('')
 
 /** Writes a word for a shell. */
 const toShell = (word: Word): string =>
-  word.map((piece) => (typeof piece === 'string' ? shellWord(piece) : `"\${${piece.variable}?is not set}"`)).join('')
+  word
+    .map((piece) =>
+      typeof piece === 'string' ? shellWord(piece) : `"\${${piece.variable}?is not set}"`,
+    )
+    .join('')
 
 /**
- * Reads a line. If it has a pipe or redirection, all of it becomes a script for the user's shell. Commands of this
- * program at the beginning of a part are quoted, so that their arguments mean the same as without a pipe.
+ * Reads a line. If it has a pipe or redirection, all of it becomes a script for the user's shell.
+ * Commands of this program at the beginning of a part are quoted, so that their arguments mean the
+ * same as without a pipe.
  *
  * @param isCommand whether a word is a command of this program
  * @throws Unfinished if the line continues in the next one, UsageError if it cannot be run
@@ -266,19 +322,25 @@ const toShell = (word: Word): string =>
 export function parseLine(line: string, isCommand: (name: string) => boolean): ShellLine {
   const text = line.trimStart()
   if (text.startsWith('!')) return {kind: 'script', script: text.slice(1), names: []}
+
   const parts = split(text)
   if (parts.every(({operator}) => operator === undefined)) {
-    const steps = parts.map(({after, words}) => ({after, words: words.map((word) => getWordText(unquote(word)))}))
+    const steps = parts.map(({after, words}) => ({
+      after,
+      words: words.map((word) => getWordText(unquote(word))),
+    }))
     return {kind: 'steps', steps}
   }
 
   const names: string[] = []
   let script = ''
   let copied = 0
+
   for (const {from, to, words, operator, problem} of parts) {
     const name = words[0] ?? ''
     if (!name.startsWith('-') && !isCommand(name)) continue
     if (problem) throw problem
+
     const own = name === 'nats' ? words.slice(1) : words
     names.push(own[0] ?? '')
     const before = text.slice(copied, from)
@@ -286,10 +348,14 @@ export function parseLine(line: string, isCommand: (name: string) => boolean): S
     script += `${before}${/\S$/.test(before) ? ' ' : ''}${command} `
     copied = operator ?? to
   }
+
   return {kind: 'script', script: script + text.slice(copied), names}
 }
 
-/** The words of each command in a line as they are written, up to a pipe or redirection. Never throws. */
+/**
+ * The words of each command in a line as they are written, up to a pipe or redirection. Never
+ * throws.
+ */
 export function listWrittenCommands(line: string): string[][] {
   try {
     return split(line).map(({words}) => words)
@@ -300,7 +366,8 @@ export function listWrittenCommands(line: string): string[][] {
 }
 
 /** `nats` before a command is optional. */
-export const withoutProgram = (words: string[]): string[] => (words[0] === 'nats' ? words.slice(1) : words)
+export const withoutProgram = (words: string[]): string[] =>
+  words[0] === 'nats' ? words.slice(1) : words
 
 /**
  * The words of the last command up to the cursor, and the word at the cursor as it is written.
@@ -312,7 +379,10 @@ export function wordsBefore(line: string): {words: string[]; last: string} | und
   const {words = [], operator} = split(`${line}x`).at(-1) ?? {}
   const last = words.at(-1)
   if (last === undefined || operator !== undefined) return undefined
-  return {words: words.slice(0, -1).map((word) => getWordText(unquote(word))), last: last.slice(0, -1)}
+  return {
+    words: words.slice(0, -1).map((word) => getWordText(unquote(word))),
+    last: last.slice(0, -1),
+  }
 }
 
 /** Joins lines until they are a whole command. */
@@ -325,10 +395,15 @@ export class CommandReader {
     return this.text !== undefined
   }
 
-  /** Adds a line. @returns the command if it is complete */
+  /**
+   * Adds a line.
+   *
+   * @returns the command if it is complete
+   */
   add(line: string): string | undefined {
     this.text = this.text === undefined ? line : `${this.text}\n${line}`
     if (!this.canEndWith(line)) return undefined
+
     try {
       split(this.text.replace(/^\s*!/, ''))
     } catch (error) {
@@ -337,6 +412,7 @@ export class CommandReader {
         return undefined
       }
     }
+
     return this.take()
   }
 

@@ -11,7 +11,10 @@ import {isTime} from '../output/human.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
 export const findFlags = {
-  'server-name': text('PATTERN', 'Only streams on servers whose name matches this regular expression'),
+  'server-name': text(
+    'PATTERN',
+    'Only streams on servers whose name matches this regular expression',
+  ),
   cluster: text('PATTERN', 'Only streams in clusters whose name matches this regular expression'),
   empty: Flags.boolean({summary: 'Only streams without messages'}),
   idle: duration({summary: 'Only streams without new messages for this long'}),
@@ -21,7 +24,9 @@ export const findFlags = {
     summary: 'Only streams with at most this many consumers (inverted: at least)',
   }),
   subject: text('SUBJECT', 'Only streams that store this subject'),
-  replicas: count({summary: 'Only streams with at most this many replicas, 0 for any (inverted: at least)'}),
+  replicas: count({
+    summary: 'Only streams with at most this many replicas, 0 for any (inverted: at least)',
+  }),
   sourced: Flags.boolean({summary: 'Only streams with sources'}),
   mirrored: Flags.boolean({summary: 'Only mirrors'}),
   leader: text('SERVER', 'Only streams whose leader is this server'),
@@ -46,14 +51,19 @@ export async function findStreams(
   isWanted = (_name: string) => true,
 ) {
   const criteria = criteriaOf(options, Date.now())
-  const condition = options.expression === undefined ? undefined : compileCondition(options.expression)
+  const condition =
+    options.expression === undefined ? undefined : compileCondition(options.expression)
   if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
-  const storing = options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
+  const storing =
+    options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
   criteria.add(storing, ({config}) => storing?.has(config.name) === true)
+
   const listing = await listReachableStreams(api)
   // Of the filters, only the subject can be checked for a stream that cannot be reached.
   const mayMatch = (name: string) => !storing || storing.has(name) !== Boolean(options.invert)
-  const missing = describeMissing(listing, (name) => (mayMatch(name) && isWanted(name) ? name : undefined))
+  const missing = describeMissing(listing, (name) =>
+    mayMatch(name) && isWanted(name) ? name : undefined,
+  )
 
   const items = listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info))
   for (const info of listing.items) condition?.observer.observe(toScope(info))

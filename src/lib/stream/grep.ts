@@ -24,23 +24,34 @@ export type MatchOptions = {
   jsonPath?: string
 }
 
-/** Compiles the conditions of `stream grep`. @throws UsageError for an invalid expression or path */
+/**
+ * Compiles the conditions of `stream grep`.
+ *
+ * @throws UsageError for an invalid expression or path
+ */
 export function compileMatcher({places, jsonPath, invert = false, ...options}: MatchOptions) {
   const test = compilePattern(options)
   const texts = jsonPath === undefined ? undefined : compileJsonPath(jsonPath)
   const inJson = ({data}: Message) =>
     texts!(tryJson(toText(data))).some((v) => test(typeof v === 'string' ? v : toJson(v)))
+
   const inPlace: {[place in GrepPlace]: (message: Message) => boolean} = {
     subject: ({subject}) => test(subject),
     headers: ({headers = []}) => headerLines(headers).some(test),
     body: texts ? inJson : ({data}) => test(toText(data)),
   }
+
   const searched = texts ? (['body'] as const) : places
   return (message: Message): boolean => searched.some((place) => inPlace[place](message)) !== invert
 }
 
-function compilePattern({pattern, fixed, ignoreCase}: Omit<MatchOptions, 'places'>): (text: string) => boolean {
+function compilePattern({
+  pattern,
+  fixed,
+  ignoreCase,
+}: Omit<MatchOptions, 'places'>): (text: string) => boolean {
   if (pattern === undefined) return () => true
+
   const source = fixed ? pattern.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&') : pattern
   try {
     // With `m`, ^ and $ match at line breaks, as in grep.
@@ -61,7 +72,10 @@ function toText(data: Uint8Array): string {
   return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
 }
 
-/** A message to show. `match` is false for context; `gap` is true if messages before it were omitted. */
+/**
+ * A message to show. `match` is false for context; `gap` is true if messages before it were
+ * omitted.
+ */
 type Shown = {stored: StreamMessage; match: boolean; gap: boolean}
 
 /** Selects matches and the messages around them, each once, like `grep -B before -A after`. */
@@ -77,6 +91,7 @@ export function contextWindow(before: number, after: number, show: (shown: Shown
     isFirst = false
     isGap = false
   }
+
   return {
     /** @param stored must stay valid, because it may be shown later */
     add(stored: StreamMessage, match: boolean): void {

@@ -1,7 +1,13 @@
 import {type Integer, largest} from '../base/integers.ts'
 import {ApiError} from '../jetstream/api.ts'
 import {clusterRows} from '../jetstream/cluster-info.ts'
-import {hostRows, ifPositive, limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
+import {
+  hostRows,
+  ifPositive,
+  limit,
+  metadataRows,
+  placementRows,
+} from '../jetstream/config/metadata.ts'
 import {
   isNamed,
   type SourceState,
@@ -14,15 +20,24 @@ import {
 import {bytes, isTime, localTime, number, serverClock, span, utcTime} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
 
-const RETENTION: Record<string, string> = {limits: 'Limits', interest: 'Interest', workqueue: 'WorkQueue'}
+const RETENTION: Record<string, string> = {
+  limits: 'Limits',
+  interest: 'Interest',
+  workqueue: 'WorkQueue',
+}
 
-export const byName = (a: {name: string}, b: {name: string}): number => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)
+export const byName = (a: {name: string}, b: {name: string}): number =>
+  a.name < b.name ? -1 : a.name > b.name ? 1 : 0
 
 /** `src1.a to x.a`, `src1.b untransformed` */
-export const renderTransform = ({src, dest}: Transform) => `${src || '>'} ${dest ? `to ${dest}` : 'untransformed'}`
+export const renderTransform = ({src, dest}: Transform) =>
+  `${src || '>'} ${dest ? `to ${dest}` : 'untransformed'}`
 
-/** Renders the time since the last contact with a mirror or source, in nanoseconds; -1 for never. */
-export const lastSeen = (active: Integer | undefined, show = span): string => ifPositive(active, show) ?? 'never'
+/**
+ * Renders the time since the last contact with a mirror or source, in nanoseconds; -1 for never.
+ */
+export const lastSeen = (active: Integer | undefined, show = span): string =>
+  ifPositive(active, show) ?? 'never'
 
 export function renderStreamInfo(info: StreamInfo): string {
   const {config, cluster, mirror, sources} = info
@@ -34,7 +49,10 @@ export function renderStreamInfo(info: StreamInfo): string {
       {title: 'Limits', rows: limits(config)},
       {title: 'Metadata', rows: metadataRows(config)},
       {title: 'Replication', rows: replication(config)},
-      {title: 'Cluster Information', rows: clusterRows(cluster, 'Cluster Group', serverClock(info))},
+      {
+        title: 'Cluster Information',
+        rows: clusterRows(cluster, 'Cluster Group', serverClock(info)),
+      },
       {title: 'Mirror Information', rows: mirror ? sourceState(mirror) : []},
       {title: 'Source Information', rows: sourceStates(sources ?? [])},
       {title: 'State', rows: state(info)},
@@ -112,7 +130,13 @@ function replication({mirror, sources}: StreamConfig): Row[] {
   ]
 }
 
-const sourceConfig = ({name, opt_start_seq, opt_start_time, external, consumer}: StreamSource): string =>
+const sourceConfig = ({
+  name,
+  opt_start_seq,
+  opt_start_time,
+  external,
+  consumer,
+}: StreamSource): string =>
   [
     name,
     opt_start_seq && `Start Seq: ${number(opt_start_seq)}`,
@@ -127,7 +151,15 @@ const sourceConfig = ({name, opt_start_seq, opt_start_time, external, consumer}:
 const sourceStates = (states: SourceState[]): (Row | null)[] =>
   states.toSorted(byName).flatMap((state, i) => [...(i > 0 ? [null] : []), ...sourceState(state)])
 
-function sourceState({name, lag, active, external, error, filter_subject, subject_transforms}: SourceState): Row[] {
+function sourceState({
+  name,
+  lag,
+  active,
+  external,
+  error,
+  filter_subject,
+  subject_transforms,
+}: SourceState): Row[] {
   const transforms = subject_transforms?.map(renderTransform) ?? []
   return [
     ['Stream Name', name],
@@ -157,7 +189,8 @@ function state({state, config, alternates}: StreamInfo): Row[] {
   ]
 }
 
-const at = (sequence: Integer, time?: string) => `${number(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
+const at = (sequence: Integer, time?: string) =>
+  `${number(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
 
 function lostMessages({lost}: StreamState): string | undefined {
   if (!lost?.msgs?.length && !lost?.bytes) return undefined
@@ -166,9 +199,12 @@ function lostMessages({lost}: StreamState): string | undefined {
 
 function alternateLines(alternates: NonNullable<StreamInfo['alternates']>): string[] | undefined {
   if (alternates.length === 0) return undefined
+
   const width = largest(alternates.map(({name}) => name.length))
   return alternates.map(({name, cluster, domain}) => {
-    const where = [cluster ? `Cluster: ${cluster}` : '', domain ? `Domain: ${domain}` : ''].filter(Boolean).join(' ')
+    const where = [cluster ? `Cluster: ${cluster}` : '', domain ? `Domain: ${domain}` : '']
+      .filter(Boolean)
+      .join(' ')
     return `${name.padStart(width)}: ${where}`
   })
 }

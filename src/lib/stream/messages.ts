@@ -31,7 +31,11 @@ function renderStored({message, sequence, time}: StreamMessage): Uint8Array {
 }
 
 /** Renders a message for `stream get`, with its exact time in UTC and its age. */
-export function renderItem(stream: string, {seq, time, subject}: StoredMessage, message: Message): Uint8Array {
+export function renderItem(
+  stream: string,
+  {seq, time, subject}: StoredMessage,
+  message: Message,
+): Uint8Array {
   const age = duration(Math.max(0, Date.now() - Date.parse(time)))
   const received = time.replace('T', ' ').replace('Z', ' +0000 UTC')
   const headline = `Item: ${stream}#${seq} received ${received} (${age}) on Subject ${subject}\n\n`
@@ -49,7 +53,10 @@ const render = (head: string, {data}: Message): Uint8Array =>
 /** The JSON of a message of a stream. */
 export type StoredRecord = MessageRecord & {stream: string; sequence: Integer}
 
-/** Writes messages of a stream to stdout: as text, as bodies only, or as JSON lines for `publish --ndjson`. */
+/**
+ * Writes messages of a stream to stdout: as text, as bodies only, or as JSON lines for
+ * `publish --ndjson`.
+ */
 export class MessageWriter {
   readonly output = new OutputStream()
   private readonly stream: string
@@ -75,10 +82,14 @@ export class MessageWriter {
     const {message, sequence, time} = stored
     const {form, format, decoder} = this.printing
     decoder?.apply(message)
-    if (format) this.output.write(format.render({stream: this.stream, ...stored}))
-    else if (form === 'text') this.output.write(renderStored(stored))
-    else if (form === 'raw') this.output.write(renderBody(message.data, {raw: true}))
-    else {
+
+    if (format) {
+      this.output.write(format.render({stream: this.stream, ...stored}))
+    } else if (form === 'text') {
+      this.output.write(renderStored(stored))
+    } else if (form === 'raw') {
+      this.output.write(renderBody(message.data, {raw: true}))
+    } else {
       const place = `,"stream":${JSON.stringify(this.stream)},"sequence":${sequence}${extra}`
       this.output.writeText(`${encodeRecord(message, time, place)}\n`)
     }
@@ -97,7 +108,10 @@ export const rangeFlags = {
     multipleNonGreedy: true,
     summary: 'Only messages on this subject (wildcards allowed, repeatable)',
   }),
-  from: position({summary: 'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)'}),
+  from: position({
+    summary:
+      'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)',
+  }),
   to: position({summary: 'Stop at this sequence or time'}),
   last: count({summary: 'Only this many of the newest messages'}),
   follow: Flags.boolean({summary: 'Keep printing new messages'}),
@@ -113,24 +127,39 @@ export const RANGE_CONTRADICTIONS: Contradictions<Range> = {last: ['from', 'to']
  * @param warn called if the user is not permitted to find out where the stream ends
  * @throws ApiError if the stream does not exist; CliError if --last is not permitted
  */
-export async function resolveSlice(api: JetStreamApi, stream: string, range: Range, warn: (text: string) => void) {
+export async function resolveSlice(
+  api: JetStreamApi,
+  stream: string,
+  range: Range,
+  warn: (text: string) => void,
+) {
   const {subject: subjects = [], from = {sequence: 1}, to, last, follow} = range
   const slice = {stream, subjects}
   if (last !== undefined) {
     const state = await streamState(api, stream)
     const start = {sequence: await startOfLast(api, stream, subjects, last, state)}
-    return follow ? {...slice, start} : unlessEmpty({...slice, start, end: state.lastSequence}, state)
+    return follow
+      ? {...slice, start}
+      : unlessEmpty({...slice, start, end: state.lastSequence}, state)
   }
+
   if (follow) return {...slice, start: from}
   const {state, end: present} = await currentEnd(api, stream, warn)
   if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
   if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)
-  return unlessEmpty({...slice, start: from, end: least(to.sequence, state?.lastSequence ?? to.sequence)}, state)
+  return unlessEmpty(
+    {...slice, start: from, end: least(to.sequence, state?.lastSequence ?? to.sequence)},
+    state,
+  )
 }
 
-function unlessEmpty(slice: Slice & {start: Position}, state: SequenceRange | undefined): Slice | undefined {
+function unlessEmpty(
+  slice: Slice & {start: Position},
+  state: SequenceRange | undefined,
+): Slice | undefined {
   const {start, end} = slice
   if (!state) return slice
-  const isBeyond = 'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
+  const isBeyond =
+    'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
   return state.messages === 0 || isBeyond ? undefined : {...slice, retention: state.retention}
 }

@@ -21,7 +21,9 @@ export const ORDERS = {
 export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): StreamInfo[] {
   const key = ORDERS[order]
   const compare = (a: string | Integer, b: string | Integer) => (a < b ? -1 : a > b ? 1 : 0)
-  return streams.toSorted((a, b) => compare(key(a), key(b)) || compare(a.config.name, b.config.name))
+  return streams.toSorted(
+    (a, b) => compare(key(a), key(b)) || compare(a.config.name, b.config.name),
+  )
 }
 
 /** @param raw render exact numbers without units */
@@ -39,7 +41,9 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
     apiLevel(config),
     peerNames(cluster),
   ])
-  const head = 'Stream,Storage,Placement,Consumers,Messages,Bytes,Lost,Deleted,API Level,Replicas'.split(',')
+
+  const head =
+    'Stream,Storage,Placement,Consumers,Messages,Bytes,Lost,Deleted,API Level,Replicas'.split(',')
   return renderTable('Stream Report', head, rows, {
     shorten: [2, 9],
     drop: [...emptyColumns(rows, [6, 7, 9, 2]), 8, 2, 1, 3],
@@ -60,7 +64,10 @@ export function renderReportCsv(streams: StreamInfo[]): string {
     apiLevel(config),
     peerNames(cluster),
   ])
-  return renderCsv('stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','), rows)
+  return renderCsv(
+    'stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','),
+    rows,
+  )
 }
 
 function placement(value: StreamInfo['config']['placement']): string {
@@ -73,7 +80,9 @@ export type Replication = {stream: string; kind: 'Mirror' | 'Source'; state: Sou
 export function listReplications(streams: StreamInfo[]): Replication[] {
   return streams.flatMap(({config, mirror, sources}): Replication[] => [
     ...(mirror ? [{stream: config.name, kind: 'Mirror' as const, state: mirror}] : []),
-    ...(sources ?? []).toSorted(byName).map((state) => ({stream: config.name, kind: 'Source' as const, state})),
+    ...(sources ?? [])
+      .toSorted(byName)
+      .map((state) => ({stream: config.name, kind: 'Source' as const, state})),
   ])
 }
 
@@ -88,7 +97,17 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
     (raw ? String : number)(state.lag ?? 0),
     state.error?.description ?? '',
   ])
-  const head = ['Stream', 'Kind', 'API Prefix', 'Source Stream', 'Filters and Transforms', 'Active', 'Lag', 'Error']
+
+  const head = [
+    'Stream',
+    'Kind',
+    'API Prefix',
+    'Source Stream',
+    'Filters and Transforms',
+    'Active',
+    'Lag',
+    'Error',
+  ]
   return renderTable('Replication Report', head, rows, {
     shorten: [4, 7],
     drop: [...emptyColumns(rows, [2, 4, 7]), 1, 2, 4],
@@ -104,23 +123,46 @@ export function toDot(list: Replication[]): string {
   const ids = new Map(names.map((name, i) => [name, `n${i + 1}`]))
   const nodes = names.map((name) => `\t${ids.get(name)}[label=${JSON.stringify(name)}];`)
   const edges = list.map(({stream, kind, state}) => {
-    const label = [kind === 'Mirror' ? kind : '', state.filter_subject || filters(state).join(', ')].filter(Boolean)
+    const label = [
+      kind === 'Mirror' ? kind : '',
+      state.filter_subject || filters(state).join(', '),
+    ].filter(Boolean)
     const color = state.error ? 'red' : kind === 'Mirror' ? 'blue' : 'green'
     const attributes = `color="${color}"${label.length > 0 ? `,label=${JSON.stringify(label.join(' '))}` : ''}`
     return `\t${ids.get(state.name)}->${ids.get(stream)}[${attributes}];`
   })
-  return ['digraph  {', '\tlabel="Stream Replication Structure";', ...nodes, ...edges, '}', ''].join('\n')
+
+  return [
+    'digraph  {',
+    '\tlabel="Stream Replication Structure";',
+    ...nodes,
+    ...edges,
+    '}',
+    '',
+  ].join('\n')
 }
 
 /** Renders streams for `stream ls` and `stream find`, the smallest first. */
 export function renderStreams(title: string, streams: StreamInfo[]): Span {
   const rows = streams
-    .toSorted((a, b) => compareIntegers(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1))
+    .toSorted(
+      (a, b) =>
+        compareIntegers(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1),
+    )
     .map((info) => {
       const {config, created, state} = info
-      const [size, last] = [bytes(state.bytes), age(state.last_ts, serverClock(info))]
-      return [config.name, config.description ?? '', localTime(created), number(state.messages), size, last]
+      const size = bytes(state.bytes)
+      const last = age(state.last_ts, serverClock(info))
+      return [
+        config.name,
+        config.description ?? '',
+        localTime(created),
+        number(state.messages),
+        size,
+        last,
+      ]
     })
+
   const head = ['Name', 'Description', 'Created', 'Messages', 'Size', 'Last Message']
   return renderTable(title, head, rows, {shorten: [1], drop: [2, 1, 5]})
 }
@@ -131,9 +173,13 @@ const MAX_MULTI_COLUMN = 1000
 /** Renders subjects and their message counts in up to three columns. */
 export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
   const cells = subjects.map(({name, messages}) => [name, number(messages)])
-  const across = cells.length > MAX_MULTI_COLUMN ? 1 : Math.max(1, Math.min(3, Math.floor(width / widest(cells))))
+  const across =
+    cells.length > MAX_MULTI_COLUMN
+      ? 1
+      : Math.max(1, Math.min(3, Math.floor(width / widest(cells))))
   const length = Math.ceil(cells.length / across)
-  const beside = (row: number) => Array.from({length: across}, (_, column) => cells[column * length + row] ?? ['', ''])
+  const beside = (row: number) =>
+    Array.from({length: across}, (_, column) => cells[column * length + row] ?? ['', ''])
   const rows = across === 1 ? cells : Array.from({length}, (_, row) => beside(row).flat())
   const head = Array.from({length: across}, () => ['Subject', 'Count']).flat()
   return renderTable(title, head, rows)
@@ -141,4 +187,8 @@ export function renderSubjects(title: string, subjects: Subject[], width: number
 
 /** The width of the widest subject with its count and the frame. */
 const widest = (cells: string[][]): number =>
-  cells.reduce((most, [subject, count]) => Math.max(most, textWidth(subject!) + Math.max(5, count!.length) + 6), 1)
+  cells.reduce(
+    (most, [subject, count]) =>
+      Math.max(most, textWidth(subject!) + Math.max(5, count!.length) + 6),
+    1,
+  )

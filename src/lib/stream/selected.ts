@@ -6,11 +6,16 @@ import {renderTable} from '../output/table.ts'
 
 /** `12 streams with 4,312 messages (1.2 MiB)` */
 export function describeStreams(streams: StreamInfo[]): string {
-  const total = (field: 'messages' | 'bytes') => streams.reduce<Integer>((sum, {state}) => plus(sum, state[field]), 0)
+  const total = (field: 'messages' | 'bytes') =>
+    streams.reduce<Integer>((sum, {state}) => plus(sum, state[field]), 0)
   return `${counted(streams.length, 'stream')} with ${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
 }
 
-/** The streams that a command will change. @param purged the numbers of messages that it deletes, if not all */
+/**
+ * The streams that a command will change.
+ *
+ * @param purged the numbers of messages that it deletes, if not all
+ */
 export function renderSelected(streams: StreamInfo[], purged?: Integer[]): Span {
   const rows = streams.map(({config, state}, i) => [
     config.name,
@@ -19,6 +24,7 @@ export function renderSelected(streams: StreamInfo[], purged?: Integer[]): Span 
     bytes(state.bytes),
     number(state.consumer_count),
   ])
+
   const head = ['Stream', 'Messages', ...(purged ? ['To Delete'] : []), 'Size', 'Consumers']
   return renderTable('Selected Streams', head, rows)
 }

@@ -12,7 +12,14 @@ import type {OutputStream} from '../output/stream.ts'
 import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 import {DecodingWriter, FormatWriter} from './decoding.ts'
-import {JsonWriter, type MessageOrigin, RawWriter, type Received, StreamWriter, type Writer} from './writers.ts'
+import {
+  JsonWriter,
+  type MessageOrigin,
+  RawWriter,
+  type Received,
+  StreamWriter,
+  type Writer,
+} from './writers.ts'
 
 export type DeliveredRecord = MessageRecord & {
   stream: string
@@ -31,7 +38,9 @@ class DeliveryWriter extends StreamWriter {
     const lines = headers?.length
       ? ['', 'Headers:', '', ...headerLines(headers).map((line) => `  ${line}`), '', 'Data:']
       : []
-    this.output.writeText(`${[`[${clock()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`)
+    this.output.writeText(
+      `${[`[${clock()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`,
+    )
     this.output.write(renderBody(data, {raw: true}))
     this.output.writeText('\n')
   }
@@ -82,10 +91,17 @@ class Printer implements Receiver {
   private outcome = ''
   busy: Promise<void> | undefined
 
-  constructor({connection}: JetStreamApi, info: ConsumerInfo, output: OutputStream, options: PrintOptions) {
+  constructor(
+    {connection}: JetStreamApi,
+    info: ConsumerInfo,
+    output: OutputStream,
+    options: PrintOptions,
+  ) {
     const {acknowledge, printing} = options
     this.writer = openWriter(printing, output)
-    this.acknowledger = acknowledge && new Acknowledger(connection, {kind: acknowledge, counted: !isPush(info.config)})
+    this.acknowledger =
+      acknowledge &&
+      new Acknowledger(connection, {kind: acknowledge, counted: !isPush(info.config)})
     this.origin = {stream: info.stream_name, consumer: info.name}
     this.output = output
     this.options = options
@@ -108,9 +124,11 @@ class Printer implements Receiver {
     const taken = options.delay ? this.waitRandomly(printed, options.delay) : printed
     acknowledger?.sendWhenRead({replies, taken, end: output.position, pending})
     this.busy = taken
+
     const free = () => {
       if (this.busy === taken) this.busy = undefined
     }
+
     taken?.then(free, () => {})
   }
 
@@ -127,15 +145,27 @@ class Printer implements Receiver {
     this.outcome = ''
   }
 
-  /** Resolves when `work` is done. @throws as Acknowledger.finish */
+  /**
+   * Resolves when `work` is done.
+   *
+   * @throws as Acknowledger.finish
+   */
   async finish(work: Promise<void>): Promise<void> {
     const {acknowledger, options} = this
     const {timeout, warn} = options
-    await (acknowledger?.finish(work, {timeout: () => timeout, confirmed: () => this.printOutcome(), warn}) ?? work)
+    await (acknowledger?.finish(work, {
+      timeout: () => timeout,
+      confirmed: () => this.printOutcome(),
+      warn,
+    }) ?? work)
   }
 }
 
-/** Receives, prints and acknowledges messages of a consumer. @throws as Pull.run, Push.run and Printer.finish */
+/**
+ * Receives, prints and acknowledges messages of a consumer.
+ *
+ * @throws as Pull.run, Push.run and Printer.finish
+ */
 export async function printMessages(
   api: JetStreamApi,
   info: ConsumerInfo,

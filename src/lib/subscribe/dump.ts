@@ -13,28 +13,38 @@ const CONFLICT = {
   exitCode: ExitCode.Conflict,
   hint: 'existing files are not overwritten: use another folder, or empty this one',
 }
-/** File names of messages that are not from a stream: `1.json`, and `1_reply.json` for the reply. */
+/**
+ * File names of messages that are not from a stream: `1.json`, and `1_reply.json` for the reply.
+ */
 const NUMBERED = /^\d+(_reply)?\.json$/
 
 /**
- * Writes each message to a file, named by its sequence in the stream or its number. Never overwrites a file: numbered
- * files need a folder that has none, and the file of a stream's message may only exist with the same content.
+ * Writes each message to a file, named by its sequence in the stream or its number. Never
+ * overwrites a file: numbered files need a folder that has none, and the file of a stream's message
+ * may only exist with the same content.
  */
 export class FolderDump extends Writer {
   private readonly folder: string
 
   /**
    * @param ofStream whether the messages are from a stream
-   * @throws CliError; its exit code is 8 if the messages are not from a stream, and the folder has numbered files
+   * @throws CliError; its exit code is 8 if the messages are not from a stream, and the folder has
+   *   numbered files
    */
   constructor(folder: string, ofStream: boolean) {
     super()
     this.folder = folder
     attempt(`cannot make the folder ${folder}`, () => makeFolder(folder, FOLDER_MODE))
-    const names = ofStream ? [] : attempt(`cannot read the folder ${folder}`, () => readdirSync(folder).sort())
+    const names = ofStream
+      ? []
+      : attempt(`cannot read the folder ${folder}`, () => readdirSync(folder).sort())
     const earlier = names.find((name) => NUMBERED.test(name))
-    if (earlier !== undefined)
-      throw new CliError(`--dump: the folder ${folder} has messages of an earlier run: ${earlier}`, CONFLICT)
+    if (earlier !== undefined) {
+      throw new CliError(
+        `--dump: the folder ${folder} has messages of an earlier run: ${earlier}`,
+        CONFLICT,
+      )
+    }
   }
 
   write({message, number, isReply, place, reply}: Received): void {
@@ -45,7 +55,9 @@ export class FolderDump extends Writer {
         writeWhole(file, record, {flags: 'wx', mode: FILE_MODE})
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-        if (!place || !holdsSame(file, record)) throw new CliError(`--dump: ${file} is there already`, CONFLICT)
+        if (!place || !holdsSame(file, record)) {
+          throw new CliError(`--dump: ${file} is there already`, CONFLICT)
+        }
       }
     })
   }
@@ -87,7 +99,8 @@ function attempt<T>(what: string, action: () => T): T {
   } catch (cause) {
     if (cause instanceof CliError) throw cause
     const {code, message} = cause as NodeJS.ErrnoException
-    const reason = code === 'ENOSPC' ? 'no space left on the disk' : message.replace(/, \w+ '.*'$/, '')
+    const reason =
+      code === 'ENOSPC' ? 'no space left on the disk' : message.replace(/, \w+ '.*'$/, '')
     throw new CliError(`--dump: ${what}: ${reason}`, {cause})
   }
 }

@@ -1,6 +1,15 @@
 import {UsageError} from '../base/errors.ts'
 import {expression, printFlags} from '../codecs/flags.ts'
-import {count, duration, emptyIsNone, Flags, type Given, sequence, text, withFallbacks} from '../flags/flags.ts'
+import {
+  count,
+  duration,
+  emptyIsNone,
+  Flags,
+  type Given,
+  sequence,
+  text,
+  withFallbacks,
+} from '../flags/flags.ts'
 import {atMostOne, type Contradictions} from '../flags/usage.ts'
 import {splitCommand} from '../message/program.ts'
 import {checkQueue, checkSubject} from '../message/subject.ts'
@@ -17,7 +26,11 @@ const starts = {
 }
 
 const flags = {
-  queue: Flags.string({...emptyIsNone, helpValue: 'NAME', summary: 'Queue group to share messages with'}),
+  queue: Flags.string({
+    ...emptyIsNone,
+    helpValue: 'NAME',
+    summary: 'Queue group to share messages with',
+  }),
   count: count({summary: 'Stop after this number of messages'}),
   wait: duration({summary: 'Stop if no message arrives for this long'}),
   'ignore-subject': Flags.string({
@@ -34,7 +47,10 @@ const flags = {
   ...printFlags,
   'headers-only': Flags.boolean({summary: 'Omit bodies'}),
   'subjects-only': Flags.boolean({summary: 'Omit bodies and headers'}),
-  timestamp: Flags.boolean({char: 't', summary: 'Show when each message was received, or stored in its stream'}),
+  timestamp: Flags.boolean({
+    char: 't',
+    summary: 'Show when each message was received, or stored in its stream',
+  }),
   'delta-time': Flags.boolean({
     char: 'd',
     summary: 'Show the time since the start, or the age of a message of a stream',
@@ -43,17 +59,31 @@ const flags = {
     'COMMAND',
     'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
   ),
-  dump: text('DIRECTORY', 'Write each message to a JSON file in this folder; - writes to stdout, separated by NUL'),
+  dump: text(
+    'DIRECTORY',
+    'Write each message to a JSON file in this folder; - writes to stdout, separated by NUL',
+  ),
   'report-subjects': Flags.boolean({summary: 'Count messages and bytes by subject'}),
   'report-subscriptions': Flags.boolean({summary: 'Count messages and bytes by subscription'}),
   'report-top': count({summary: 'Number of subjects in a report'}),
   graph: Flags.boolean({summary: 'Plot the message rate in the terminal'}),
   stream: text('NAME', 'Read this stream'),
   ...starts,
-  'terminate-at-end': Flags.boolean({char: 'T', summary: 'Stop at the message that is the last one now'}),
-  direct: Flags.boolean({summary: 'Read without a consumer, from any replica (the stream must allow direct gets)'}),
-  durable: text('NAME', 'Receive from this durable consumer of --stream, which is created if it does not exist'),
-  ack: Flags.boolean({allowNo: true, summary: 'Acknowledge the messages of a consumer (the default with --durable)'}),
+  'terminate-at-end': Flags.boolean({
+    char: 'T',
+    summary: 'Stop at the message that is the last one now',
+  }),
+  direct: Flags.boolean({
+    summary: 'Read without a consumer, from any replica (the stream must allow direct gets)',
+  }),
+  durable: text(
+    'NAME',
+    'Receive from this durable consumer of --stream, which is created if it does not exist',
+  ),
+  ack: Flags.boolean({
+    allowNo: true,
+    summary: 'Acknowledge the messages of a consumer (the default with --durable)',
+  }),
 }
 
 export const subscribeFlags = withFallbacks(flags, {'report-top': '10'})
@@ -80,11 +110,17 @@ export const isSummary = (flags: SubscribeFlags): boolean => isAnyGiven(flags, S
 export const printedKind = (flags: SubscribeFlags) =>
   flags.durable !== undefined ? 'delivered' : readsStream(flags) ? 'stored' : 'message'
 
-/** Whether bodies are not printed, or changed by a program. Then the --decode of a context does not apply. */
+/**
+ * Whether bodies are not printed, or changed by a program. Then the --decode of a context does not
+ * apply.
+ */
 export const hidesBodies = (flags: SubscribeFlags): boolean =>
   isSummary(flags) || isAnyGiven(flags, ['dump', 'headers-only', 'subjects-only', 'translate'])
 
-/** Whether messages may have to be acknowledged, which is the default for those of a durable consumer. */
+/**
+ * Whether messages may have to be acknowledged, which is the default for those of a durable
+ * consumer.
+ */
 export const mayAcknowledge = (flags: SubscribeFlags): boolean =>
   flags.ack ?? (flags.durable !== undefined && !isSummary(flags))
 
@@ -96,7 +132,16 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
   timestamp: ['delta-time', 'dump', ...SUMMARIES],
   'delta-time': ['dump', ...SUMMARIES],
   translate: ['headers-only', 'subjects-only', ...SUMMARIES],
-  format: ['json', 'raw', 'timestamp', 'delta-time', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
+  format: [
+    'json',
+    'raw',
+    'timestamp',
+    'delta-time',
+    'dump',
+    'headers-only',
+    'subjects-only',
+    ...SUMMARIES,
+  ],
   decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
   schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
   'match-replies': [...SUMMARIES, ...STREAM],
@@ -118,40 +163,75 @@ export const contradictions = [
   atMostOne(STARTS),
 ]
 
-/** Checks the command line before connecting. @throws UsageError */
+/**
+ * Checks the command line before connecting.
+ *
+ * @throws UsageError
+ */
 export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
   for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
-  for (const subject of flags['ignore-subject'] ?? []) checkSubject(subject, '--ignore-subject:', {wildcards: true})
+  for (const subject of flags['ignore-subject'] ?? []) {
+    checkSubject(subject, '--ignore-subject:', {wildcards: true})
+  }
+
   if (flags.queue !== undefined) checkQueue(flags.queue)
   if (flags.translate !== undefined) splitCommand(flags.translate, '--translate')
   checkStream(subjects, flags)
   const [first] = subjects
-  if (first === undefined && !flags.inbox && flags.stream === undefined)
+  if (first === undefined && !flags.inbox && flags.stream === undefined) {
     throw new UsageError('no subject given', 'give one or more, or --inbox')
-  if (first !== undefined && flags.inbox)
-    throw new UsageError(`--inbox and the subject ${JSON.stringify(first)} contradict each other`, 'give one of them')
-  if (flags['report-top'] !== undefined && !flags['report-subjects'] && !flags['report-subscriptions'])
-    throw new UsageError('--report-top needs a report', 'add --report-subjects or --report-subscriptions')
-  if (flags['report-top'] === 0) throw new UsageError('--report-top: a report shows at least 1 subject')
+  }
+  if (first !== undefined && flags.inbox) {
+    throw new UsageError(
+      `--inbox and the subject ${JSON.stringify(first)} contradict each other`,
+      'give one of them',
+    )
+  }
+  if (
+    flags['report-top'] !== undefined &&
+    !flags['report-subjects'] &&
+    !flags['report-subscriptions']
+  ) {
+    throw new UsageError(
+      '--report-top needs a report',
+      'add --report-subjects or --report-subscriptions',
+    )
+  }
+  if (flags['report-top'] === 0) {
+    throw new UsageError('--report-top: a report shows at least 1 subject')
+  }
   if (flags.graph && !isOutputTerminal()) throw new UsageError('--graph needs a terminal')
 }
 
 function checkStream(subjects: string[], flags: SubscribeFlags): void {
   const isStream = readsStream(flags)
   const {ack, durable, direct, stream} = flags
-  if (flags['terminate-at-end'] && !isStream)
-    throw new UsageError('--terminate-at-end needs a stream', 'add --all, --stream or another starting point')
-  if (durable !== undefined && subjects.length > 0)
+  if (flags['terminate-at-end'] && !isStream) {
+    throw new UsageError(
+      '--terminate-at-end needs a stream',
+      'add --all, --stream or another starting point',
+    )
+  }
+  if (durable !== undefined && subjects.length > 0) {
     throw new UsageError(
       'cannot specify both subjects and --durable: the consumer has its own',
       'leave out the subjects',
     )
-  if (durable !== undefined && stream === undefined) throw new UsageError('--durable needs a stream', 'add --stream')
-  if (ack && isStream && durable === undefined)
+  }
+  if (durable !== undefined && stream === undefined) {
+    throw new UsageError('--durable needs a stream', 'add --stream')
+  }
+  if (ack && isStream && durable === undefined) {
     throw new UsageError('--ack needs a consumer', 'add --stream and --durable, or omit --ack')
-  if (direct && durable !== undefined)
-    throw new UsageError('cannot use direct get when a durable name is supplied', 'omit --direct or --durable')
-  if (direct && subjects.length > 1)
+  }
+  if (direct && durable !== undefined) {
+    throw new UsageError(
+      'cannot use direct get when a durable name is supplied',
+      'omit --direct or --durable',
+    )
+  }
+  if (direct && subjects.length > 1) {
     throw new UsageError('--direct reads one subject', 'leave out --direct, or use a wildcard')
+  }
   if (flags['start-sequence'] === 0) throw new UsageError('--start-sequence must be at least 1')
 }

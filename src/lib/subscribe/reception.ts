@@ -86,8 +86,11 @@ export class Reception implements Listener {
     const subscriptions = this.subscribe(nc)
     interrupt.addEventListener('abort', () => this.over.resolve())
     nc.closed().then((error) =>
-      this.over.reject(error ?? new CliError('the connection was closed', {exitCode: ExitCode.Unreachable})),
+      this.over.reject(
+        error ?? new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}),
+      ),
     )
+
     const describeOutages = this.watchOutages(nc)
     try {
       await Promise.race([nc.flush(), this.over])
@@ -95,16 +98,22 @@ export class Reception implements Listener {
       this.limits.begin()
       if (interrupt.aborted) this.over.resolve()
       await this.over
+
       if (interrupt.aborted) {
-        const drained = Promise.allSettled(subscriptions.map((subscription) => subscription.drain()))
+        const drained = Promise.allSettled(
+          subscriptions.map((subscription) => subscription.drain()),
+        )
         await Promise.race([drained, new Promise((resolve) => setTimeout(resolve, DRAIN_MS))])
       }
     } finally {
       this.closed = true
       this.limits.close()
       resumeReading(nc)
-      for (const subscription of subscriptions) if (!subscription.isClosed()) subscription.unsubscribe()
+      for (const subscription of subscriptions) {
+        if (!subscription.isClosed()) subscription.unsubscribe()
+      }
     }
+
     await this.recipient.end(interrupt.aborted)
     const outages = describeOutages()
     if (outages) this.hooks.warn(outages)
@@ -119,10 +128,12 @@ export class Reception implements Listener {
       this.recipient.subscribed?.(subscription.getID(), subject)
       return subscription
     })
+
     if (replies) {
       subscriptions.push(tapSubscription(nc, replies, this))
       this.repliesId = subscriptions.at(-1)!.getID()
     }
+
     return subscriptions
   }
 
@@ -141,7 +152,9 @@ export class Reception implements Listener {
 
   private expectReply(subject: string): void {
     this.openRequests.set(subject, this.limits.received)
-    if (this.openRequests.size > OPEN_REQUESTS) this.openRequests.delete(this.openRequests.keys().next().value!)
+    if (this.openRequests.size > OPEN_REQUESTS) {
+      this.openRequests.delete(this.openRequests.keys().next().value!)
+    }
   }
 
   private deliver(frame: Frame, number: number, isReply: boolean): void {
@@ -153,8 +166,10 @@ export class Reception implements Listener {
 
   chunk(): void {
     if (this.closed) return
+
     this.limits.chunk()
     this.recipient.chunk?.()
+
     const {busy} = this.recipient
     if (busy && !this.paused) {
       this.paused = true
@@ -172,21 +187,30 @@ export class Reception implements Listener {
     if (!this.hooks.refused?.(thrown)) this.over.reject(thrown)
   }
 
-  /** Watches for outages of the connection. The returned function stops watching, and describes the outages, if any. */
+  /**
+   * Watches for outages of the connection. The returned function stops watching, and describes the
+   * outages, if any.
+   */
   private watchOutages(nc: NatsConnection): () => string | undefined {
     let times = 0
     let slow = 0
     let total = 0
     let since = 0
+
     const stopWatching = watchLife(nc, {
       lost: () => {
         if (this.closed) return
+
         times++
         since = performance.now()
-        // A server buffers a limited amount for a connection that does not read, and then closes it without an error.
+
+        // A server buffers a limited amount for a connection that does not read, and then closes it
+        // without an error.
         if (!this.paused && since - this.resumed > SLOW_MS) return
         slow++
-        this.hooks.warn('The output is taken too slowly: the server ended the connection, and messages are lost')
+        this.hooks.warn(
+          'The output is taken too slowly: the server ended the connection, and messages are lost',
+        )
       },
       renewed: () => {
         const outage = performance.now() - since
@@ -195,6 +219,7 @@ export class Reception implements Listener {
         this.hooks.missed?.(outage)
       },
     })
+
     return () => {
       stopWatching()
       if (times === 0) return undefined

@@ -14,7 +14,10 @@ const MAX_SUBJECTS = 200_000
 
 type Count = {subject: string; messages: number; bytes: number}
 
-export type ReportResult = {subjects: Count[]; total: {subjects: number; messages: number; bytes: number}}
+export type ReportResult = {
+  subjects: Count[]
+  total: {subjects: number; messages: number; bytes: number}
+}
 
 export type ReportOptions = {
   /** Maximum number of subjects to show. */
@@ -50,7 +53,9 @@ export class Report implements MessageSink {
   }
 
   message(frame: Frame): void {
-    const count = this.options.bySubscription ? this.bySubscription.get(frame.sid)! : this.ofSubject(frame)
+    const count = this.options.bySubscription
+      ? this.bySubscription.get(frame.sid)!
+      : this.ofSubject(frame)
     count.messages++
     count.bytes += frame.end - frame.start
   }
@@ -66,34 +71,50 @@ export class Report implements MessageSink {
       (a, b) => b.messages - a.messages || b.bytes - a.bytes || (a.subject < b.subject ? -1 : 1),
     )
     const all = this.others.messages > 0 ? [...sorted, this.others] : sorted
-    return {subjects: sorted.slice(0, this.options.top), total: {subjects: sorted.length, ...sum(all)}}
+    return {
+      subjects: sorted.slice(0, this.options.top),
+      total: {subjects: sorted.length, ...sum(all)},
+    }
   }
 
   private table(): Span {
     const {top} = this.options
     const {subjects, total} = this.result
-    const rows = subjects.map((count) => [count.subject, number(count.messages), bytes(count.bytes)])
+    const rows = subjects.map((count) => [
+      count.subject,
+      number(count.messages),
+      bytes(count.bytes),
+    ])
+
     const title = top === 1 ? 'Top Subject Report' : `Top ${top} Active Subjects Report`
     const totals = ['Totals', number(total.messages), bytes(total.bytes)]
+
     const hidden = total.subjects - subjects.length
     if (hidden > 0) {
       const shown = sum(subjects)
       const messages = number(total.messages - shown.messages)
       rows.push([`(${number(hidden)} more)`, messages, bytes(total.bytes - shown.bytes)])
     }
+
     return renderTable(title, ['Subject', 'Message Count', 'Bytes'], rows, {totals, shorten: [0]})
   }
 
   /** Avoids creating a string if the subject is the same as before. */
   private ofSubject({chunk, subjectStart, subjectEnd}: Frame): Count {
-    if (this.last && chunk.compare(this.lastKey, 0, this.lastKey.length, subjectStart, subjectEnd) === 0)
+    if (
+      this.last &&
+      chunk.compare(this.lastKey, 0, this.lastKey.length, subjectStart, subjectEnd) === 0
+    ) {
       return this.last
+    }
+
     const key = chunk.toString('latin1', subjectStart, subjectEnd)
     let count = this.counts.get(key)
     if (!count) {
       if (this.counts.size >= MAX_SUBJECTS) return this.others
       count = this.add(key, chunk.toString('utf8', subjectStart, subjectEnd))
     }
+
     this.last = count
     this.lastKey = Buffer.from(chunk.subarray(subjectStart, subjectEnd))
     return count
@@ -142,6 +163,7 @@ export class Graph implements MessageSink {
     const seconds = (now - this.last) / 1000
     this.last = now
     const size = {width: columns(), height: Math.floor(rows() / this.rates.size) - 2}
+
     const plots = [...this.rates.values()].map((rate) => {
       rate.history.push(rate.messages / seconds)
       rate.messages = 0

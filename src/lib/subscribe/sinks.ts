@@ -4,7 +4,14 @@ import type {OutputStream} from '../output/stream.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
 import type {ReportResult} from './report.ts'
-import {AcknowledgingWriter, JsonWriter, type MessageSink, RawWriter, TextWriter, type Writer} from './writers.ts'
+import {
+  AcknowledgingWriter,
+  JsonWriter,
+  type MessageSink,
+  RawWriter,
+  TextWriter,
+  type Writer,
+} from './writers.ts'
 
 const DEFAULT_TOP = 10
 
@@ -24,6 +31,7 @@ export async function openSink(
     const {Graph} = await import('./report.ts')
     return {sink: new Graph()}
   }
+
   if (flags['report-subjects'] || flags['report-subscriptions']) {
     const {Report} = await import('./report.ts')
     const bySubscription = flags['report-subscriptions'] ?? false
@@ -31,27 +39,35 @@ export async function openSink(
     const report = new Report({top, bySubscription, live: isOutputTerminal(), silent: json})
     return {sink: report, result: () => report.result}
   }
+
   const format = await openWriter(flags, printing, output)
   const writer = acknowledger ? new AcknowledgingWriter(format, output, acknowledger) : format
   if (printing.decoder) {
     const {DecodingWriter} = await import('./decoding.ts')
     return {sink: new DecodingWriter(printing.decoder, writer)}
   }
+
   if (translate === undefined) return {sink: writer}
   const {TranslatingSink} = await import('./translate.ts')
   return {sink: new TranslatingSink(translate, writer, warn)}
 }
 
-async function openWriter(flags: SubscribeFlags, {format}: Printing, output: OutputStream): Promise<Writer> {
+async function openWriter(
+  flags: SubscribeFlags,
+  {format}: Printing,
+  output: OutputStream,
+): Promise<Writer> {
   const {raw, json, dump, timestamp} = flags
   if (dump !== undefined) {
     const {FolderDump, StreamDump} = await import('./dump.ts')
     return dump === '-' ? new StreamDump(output) : new FolderDump(dump, readsStream(flags))
   }
+
   if (format) {
     const {FormatWriter} = await import('./decoding.ts')
     return new FormatWriter(output, format)
   }
+
   if (raw) return new RawWriter(output)
   const parts = {headersOnly: flags['headers-only'], subjectsOnly: flags['subjects-only']}
   const options = {...parts, timestamp, deltaTime: flags['delta-time']}

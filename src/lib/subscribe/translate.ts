@@ -54,8 +54,14 @@ export class TranslatingSink implements MessageSink {
     if (interrupted) setTimeout(() => this.stop.abort(), GRACE_MS)
     await this.working
     await this.writer.end()
+
     const left = this.queue.length
-    if (left > 0) this.warn(`${counted(left, 'message')} that came last ${left === 1 ? 'was' : 'were'} not translated`)
+    if (left > 0) {
+      this.warn(
+        `${counted(left, 'message')} that came last ${left === 1 ? 'was' : 'were'} not translated`,
+      )
+    }
+
     if (this.failures === 0) return
     throw new CliError(
       `--translate: ${this.translation.program} failed for ${this.failures} of ${this.total} messages`,
@@ -68,10 +74,12 @@ export class TranslatingSink implements MessageSink {
       const {message} = received
       const size = message.data.length
       const {stdout, failure} = await this.translation.run(message, this.stop.signal)
+
       if (this.stop.signal.aborted) {
         this.queue.unshift(received)
         break
       }
+
       this.total++
       if (failure) {
         this.failures++
@@ -79,15 +87,19 @@ export class TranslatingSink implements MessageSink {
           `Message #${received.number} on "${message.subject}" is not translated: ${this.translation.program}: ${failure}`,
         )
       }
+
       // A message without an acknowledgement is delivered again.
       const acknowledgeTo = failure ? undefined : received.acknowledgeTo
       this.writer.write({...received, message: {...message, data: stdout}, acknowledgeTo})
       this.writer.chunk()
       await this.writer.busy
       this.queued -= size
-      // Continue before the queue is empty: servers disconnect clients that do not read for a long time.
+
+      // Continue before the queue is empty: servers disconnect clients that do not read for a long
+      // time.
       if (this.queued <= QUEUE_BYTES / 2) this.release()
     }
+
     this.release()
     this.working = undefined
   }

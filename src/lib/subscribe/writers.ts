@@ -2,7 +2,13 @@ import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
 import type {Acknowledger} from '../jetstream/consume/acknowledger.ts'
 import {decodeHeaders, type Message, omittedSize} from '../message/headers.ts'
-import {encodeRecord, type MessageRecord, type PrintedParts, renderMessage, toRecord} from '../message/record.ts'
+import {
+  encodeRecord,
+  type MessageRecord,
+  type PrintedParts,
+  renderMessage,
+  toRecord,
+} from '../message/record.ts'
 import {dateTime, goDuration} from '../output/human.ts'
 import type {OutputStream} from '../output/stream.ts'
 import type {Delivered} from '../wire/receiver.ts'
@@ -33,7 +39,10 @@ export type Received = {
   /** Counted from 1; a reply has the number of its request. */
   number: number
   isReply: boolean
-  /** When it was received, or stored in its stream, in milliseconds since the epoch, with a fraction. */
+  /**
+   * When it was received, or stored in its stream, in milliseconds since the epoch, with a
+   * fraction.
+   */
   time: number
   /** Absent for a message that does not come from a stream. */
   place?: MessageOrigin & Delivered
@@ -77,14 +86,26 @@ export function toReceived(frame: Frame, {number, isReply, from}: Details): Rece
   const message = toMessage(frame)
   const reply = frame.replyEnd > frame.replyStart ? frame.reply : undefined
   const isAcknowledged = from ? from.origin.acknowledged : reply?.startsWith('$JS.ACK.')
+
   const acknowledgeTo = isAcknowledged ? reply : undefined
   if (from) {
     // Spreading the origin would take half of the time of `--json`.
     const {stream, consumer, acknowledged, direct} = from.origin
     const {sequence, pending, time, consumerSequence, deliveries} = from.delivered
-    const place = {stream, consumer, acknowledged, direct, sequence, pending, time, consumerSequence, deliveries}
+    const place = {
+      stream,
+      consumer,
+      acknowledged,
+      direct,
+      sequence,
+      pending,
+      time,
+      consumerSequence,
+      deliveries,
+    }
     return {message, number, isReply, time, place, reply, acknowledgeTo}
   }
+
   if (reply) message.reply = reply
   return {message, number, isReply, time: now(), reply, acknowledgeTo}
 }
@@ -136,7 +157,9 @@ export class TextWriter extends StreamWriter {
     const event = place
       ? `Received ${placeOf(message, place)}`
       : `${isReply ? 'Matched reply on' : 'Received on'} "${subject}"${reply ? ` with reply "${reply}"` : ''}`
-    this.output.write(renderMessage(`[#${number}]${this.stamp(received)} ${event}`, message, this.parts))
+    this.output.write(
+      renderMessage(`[#${number}]${this.stamp(received)} ${event}`, message, this.parts),
+    )
   }
 
   private stamp(received: Received): string {
@@ -148,8 +171,10 @@ export class TextWriter extends StreamWriter {
 function placeOf({subject}: Message, place: MessageOrigin & Delivered): string {
   const {stream, direct, sequence, deliveries = 1, pending} = place
   const time = dateTime(new Date(place.time))
-  if (direct)
+  if (direct) {
     return `JetStream message (direct): stream: ${stream} seq ${sequence} / subject: ${subject} / time: ${time}`
+  }
+
   const behind = `pending: ${pending} / subject: ${subject} / time: ${time}`
   const again = deliveries > 1 ? ` / tries: ${deliveries}` : ''
   return `JetStream message: stream: ${stream} seq: ${sequence} / ${behind}${again}`
@@ -163,16 +188,20 @@ export class JsonWriter extends StreamWriter {
     const {message, time, place} = received
     const {headersOnly, subjectsOnly, deltaTime} = this.parts
     const delta = deltaTime ? Math.round(this.delta(received) * 1e6) : undefined
+
     if (!headersOnly && !subjectsOnly) {
       const extra = delta === undefined ? '' : `,"delta":${delta}`
       const where = place ? `,${toJson(toMembers(place)).slice(1, -1)}` : ''
       this.output.writeText(`${encodeRecord(message, time, where + extra)}\n`)
       return
     }
+
     const {subject, reply, headers, time: stored} = toRecord(message, new Date(time))
     const shown = headersOnly ? {subject, reply, headers} : {subject, reply}
     const size = (place ? omittedSize(message.headers ?? []) : undefined) ?? message.data.length
-    this.output.writeText(`${toJson({...shown, size, time: stored, ...(place && toMembers(place)), delta})}\n`)
+    this.output.writeText(
+      `${toJson({...shown, size, time: stored, ...(place && toMembers(place)), delta})}\n`,
+    )
   }
 }
 

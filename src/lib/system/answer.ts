@@ -58,12 +58,18 @@ export function readAnswer(text: string, rtt = 0): Answer | Fault {
   const answer = tryJson(text)
   if (answer === undefined) return {problem: 'its answer is not JSON'}
   if (!isObject(answer)) return {problem: 'its answer is not a JSON object'}
+
   const server = conform(answer.server, SERVER)
   const name = server.name || server.id || undefined
   if (answer.error) {
     const {code, description} = conform(answer.error, {code: 0, description: ''})
-    return {server: name, problem: description || 'it answered with an error', ...(code ? {code} : {})}
+    return {
+      server: name,
+      problem: description || 'it answered with an error',
+      ...(code ? {code} : {}),
+    }
   }
+
   // The response to a plain PING has its data in `statsz`.
   const data = answer.data ?? answer.statsz
   if (!isObject(data)) return {server: name, problem: 'its answer has no data'}

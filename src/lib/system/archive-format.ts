@@ -13,7 +13,10 @@ export type ArchiveProblem = Fault & {
   silent?: boolean
 }
 
-/** The origin of an archive, and the data that is missing in it. The Go client writes only the first six fields. */
+/**
+ * The origin of an archive, and the data that is missing in it. The Go client writes only the first
+ * six fields.
+ */
 export const METADATA = {
   capture_timestamp: '',
   connected_server_name: '',
@@ -32,7 +35,11 @@ export type Metadata = typeof METADATA
 /** Reads the metadata. It is written last, so an archive without it is incomplete. */
 export function parseMetadata(text: string | undefined): Metadata {
   if (text !== undefined) return conform(parseJson(text), METADATA)
-  return {...conform({}, METADATA), complete: false, problems: [{problem: 'the collection was interrupted'}]}
+  return {
+    ...conform({}, METADATA),
+    complete: false,
+    problems: [{problem: 'the collection was interrupted'}],
+  }
 }
 
 /** `N3: it did not answer (jetstream_info)` */
@@ -49,4 +56,6 @@ export const toFolderName = (name: string): string =>
   })
 
 export const fromFolder = (folder: string): string =>
-  folder.replace(/%([\dA-F]{2})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)))
+  folder.replace(/%([\dA-F]{2})/g, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 16)),
+  )

@@ -72,10 +72,12 @@ export class Archive implements Servers {
       zip.on('end', resolve).on('error', reject)
       zip.readEntry()
     })
+
     const metadata = this.entries.find(({fileName}) => fileName === `capture/misc/${METADATA_FILE}`)
     this.metadata = parseMetadata(metadata && (await this.textOf(metadata)))
-    for (const {server: name} of this.metadata.problems)
+    for (const {server: name} of this.metadata.problems) {
       if (name && !this.members.has(name)) this.members.set(name, {name})
+    }
   }
 
   private add(entry: Entry): void {
@@ -83,48 +85,70 @@ export class Archive implements Servers {
     const [, clusters, cluster = '', server = '', file] = OF_SERVER.exec(entry.fileName) ?? []
     const [, folder = clusters, kind = file] = OF_ACCOUNT.exec(entry.fileName) ?? []
     if (folder === undefined) return
+
     const same = this.answers.get(`${folder}${kind}`)
     if (same) same.push(entry)
     else this.answers.set(`${folder}${kind}`, [entry])
+
     if (!clusters) return
     const name = fromFolder(server)
     const {response = entry} = this.members.get(name) ?? {}
     this.members.set(name, {name, cluster: clusterOf(cluster), response})
   }
 
-  /** Ignores all options except the account, because the others were applied when the data was collected. */
+  /**
+   * Ignores all options except the account, because the others were applied when the data was
+   * collected.
+   */
   async ask(given: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
     const question = await withAccountId(this, given, this.accounts)
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
+
     const faults: Fault[] = []
     const servers = new Set<string>()
     const answered = new Set<string>()
-    for await (const text of kind === 'PROFILEZ' ? this.profiles(options) : this.textsOf(kind, options)) {
+
+    for await (const text of kind === 'PROFILEZ'
+      ? this.profiles(options)
+      : this.textsOf(kind, options)) {
       const answer = readAnswer(text)
       if (isFault(answer)) {
         faults.push(answer)
         continue
       }
+
       const {name} = answer.server
       servers.add(name)
-      if (!isSelected(answer.server, select) || (answered.size >= expect && !answered.has(name))) continue
+      if (!isSelected(answer.server, select) || (answered.size >= expect && !answered.has(name))) {
+        continue
+      }
+
       answered.add(name)
       read(answer)
     }
+
     const {account, acc: owner = account} = options as Owner
     if (answered.size > 0) {
       const known = new Set([...servers, ...faults.map(({server = ''}) => server)])
       // Not every server knows every account.
       const others = owner === undefined ? await this.otherServers(known, select) : []
       const missing =
-        expect === Infinity ? others : Array<undefined>(Math.max(0, expect - answered.size)).fill(undefined)
+        expect === Infinity
+          ? others
+          : Array<undefined>(Math.max(0, expect - answered.size)).fill(undefined)
       const absences = missing.map((name) => this.absence(kind, name))
       return {faults: [...faults, ...absences], active: servers.size + absences.length}
     }
+
     const selected = servers.size > 0 ? await this.otherServers(servers, select) : []
-    if (servers.size > 0 && selected.length === 0) throw noSuchServer(select, [...this.members.keys()])
-    const problems = selected.map((name) => faults.find(({server}) => server === name) ?? this.absence(kind, name))
+    if (servers.size > 0 && selected.length === 0) {
+      throw noSuchServer(select, [...this.members.keys()])
+    }
+
+    const problems = selected.map(
+      (name) => faults.find(({server}) => server === name) ?? this.absence(kind, name),
+    )
     const of = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
     throw new NotFoundError(`the archive ${quote(this.path)} has no ${KINDS[kind].file} of ${of}`)
   }
@@ -132,13 +156,17 @@ export class Archive implements Servers {
   /** Names of the selected servers, except those in `known`. */
   private async otherServers(known: Set<string>, select: ServerSelection): Promise<string[]> {
     const names: string[] = []
-    for (const member of this.members.values())
+    for (const member of this.members.values()) {
       if (!known.has(member.name) && (await this.maySelect(member, select))) names.push(member.name)
+    }
     return names
   }
 
   /** Whether a server matches, as far as the archive shows. */
-  private async maySelect({name, cluster, response}: Member, select: ServerSelection): Promise<boolean> {
+  private async maySelect(
+    {name, cluster, response}: Member,
+    select: ServerSelection,
+  ): Promise<boolean> {
     if (select.name && select.name !== name) return false
     if (select.cluster && cluster !== undefined && select.cluster !== cluster) return false
     if (!select.id && !select.host && !select.tags?.length) return true
@@ -151,25 +179,35 @@ export class Archive implements Servers {
   private absence(kind: EndpointKind, server: string | undefined): Fault {
     const {file} = KINDS[kind]
     const own = this.metadata.problems.filter((problem) => server && problem.server === server)
-    const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {problem: 'it is not in the archive'}
+    const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {
+      problem: 'it is not in the archive',
+    }
     return {server, problem}
   }
 
   private textsOf(kind: EndpointKind, options: Owner): AsyncIterable<string> {
     const answers = this.answersTo(kind, options)
     const isOfAll = options.account === undefined && options.acc === undefined
-    return kind === 'CONNZ' && isOfAll ? archivedConnections(answers, () => this.accountConnections()) : answers
+    return kind === 'CONNZ' && isOfAll
+      ? archivedConnections(answers, () => this.accountConnections())
+      : answers
   }
 
   private async *accountConnections(): AsyncIterable<{account: string; text: string}> {
     for (const [place, entries] of this.answers) {
-      const [, folder] = /^capture\/accounts\/([^/]+)\/servers\/account_connections$/.exec(place) ?? []
+      const [, folder] =
+        /^capture\/accounts\/([^/]+)\/servers\/account_connections$/.exec(place) ?? []
       if (folder === undefined) continue
-      for (const entry of entries) yield {account: fromFolder(folder), text: await this.textOf(entry)}
+      for (const entry of entries) {
+        yield {account: fromFolder(folder), text: await this.textOf(entry)}
+      }
     }
   }
 
-  private async *answersTo(kind: EndpointKind, {account, acc: owner = account}: Owner): AsyncIterable<string> {
+  private async *answersTo(
+    kind: EndpointKind,
+    {account, acc: owner = account}: Owner,
+  ): AsyncIterable<string> {
     const place = owner === undefined ? undefined : answersOfAccount(kind, owner)
     const {folder, file} = place ?? {folder: 'capture/clusters/', file: KINDS[kind].file}
     for (const entry of this.answers.get(`${folder}${file}`) ?? []) {
@@ -180,7 +218,13 @@ export class Archive implements Servers {
   }
 
   /** Profiles are stored as they are, without the server's name and cluster. */
-  private async *profiles({name: wanted, debug = 0}: {name?: string; debug?: number}): AsyncIterable<string> {
+  private async *profiles({
+    name: wanted,
+    debug = 0,
+  }: {
+    name?: string
+    debug?: number
+  }): AsyncIterable<string> {
     for (const entry of this.entries) {
       const [, folder = '', name = '', profile, level = 0] = PROFILE.exec(entry.fileName) ?? []
       if (profile === undefined || profile !== wanted || Number(level) !== debug) continue
@@ -194,7 +238,10 @@ export class Archive implements Servers {
   }
 
   private async bytes(entry: Entry): Promise<Buffer> {
-    const stream = await promisify<Entry, NodeJS.ReadableStream>(this.zip.openReadStream).call(this.zip, entry)
+    const stream = await promisify<Entry, NodeJS.ReadableStream>(this.zip.openReadStream).call(
+      this.zip,
+      entry,
+    )
     const chunks: Buffer[] = []
     for await (const chunk of stream) chunks.push(chunk as Buffer)
     return Buffer.concat(chunks)

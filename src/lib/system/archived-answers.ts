@@ -5,13 +5,25 @@ import {isObject, type Json, tryJson} from '../jetstream/api.ts'
 import {type Answer, isFault, readAnswer, type ServerInfo} from './answer.ts'
 import {toFolderName} from './archive-format.ts'
 import {conform, conformEach, integers, pick} from './conform.ts'
-import {type EndpointKind, KINDS, type Question, type RequestOutcome, type Servers} from './servers.ts'
+import {
+  type EndpointKind,
+  KINDS,
+  type Question,
+  type RequestOutcome,
+  type Servers,
+} from './servers.ts'
 
-/** The location of an account's data in an archive: `capture/accounts/APP/servers/`, `account_connections`. */
+/**
+ * The location of an account's data in an archive: `capture/accounts/APP/servers/`,
+ * `account_connections`.
+ */
 type Place = {
   folder: string
   file: string
-  /** Converts such a file to the response of a server. Returns undefined if it has no data of the account. */
+  /**
+   * Converts such a file to the response of a server. Returns undefined if it has no data of the
+   * account.
+   */
   read?: (text: string) => string | undefined
 }
 
@@ -24,14 +36,25 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
       return {
         folder,
         file: 'account_info',
-        read: changing((data) => ({system_account: data.is_system ? account : '', account_detail: data})),
+        read: changing((data) => ({
+          system_account: data.is_system ? account : '',
+          account_detail: data,
+        })),
       }
     case 'JSZ':
       // The file of the account has totals, but no streams.
-      return {folder: 'capture/clusters/', file: KINDS.JSZ.file, read: changing((data) => ofAccount(data, account))}
+      return {
+        folder: 'capture/clusters/',
+        file: KINDS.JSZ.file,
+        read: changing((data) => ofAccount(data, account)),
+      }
     case 'CONNZ':
       // In archives of the Go client, connections do not name their account.
-      return {folder, file: 'account_connections', read: changing((data) => withAccount(data, account))}
+      return {
+        folder,
+        file: 'account_connections',
+        read: changing((data) => withAccount(data, account)),
+      }
     default:
       return {folder, file: `account_${KINDS[kind].file}`}
   }
@@ -62,8 +85,9 @@ const changing = (change: (data: Json) => Json | undefined) => (text: string) =>
 type ServerConnections = {server: ServerInfo; data: Json; connections: Map<Integer, Json>}
 
 /**
- * Completes the CONNZ responses of servers in archives of the Go client with the files of each account: these name the
- * account, and have connections that are missing in the first response. Every server gets one response.
+ * Completes the CONNZ responses of servers in archives of the Go client with the files of each
+ * account: these name the account, and have connections that are missing in the first response.
+ * Every server gets one response.
  *
  * @param ofAccounts is called only if necessary
  */
@@ -76,11 +100,17 @@ export async function* archivedConnections(
     const key = server.id || server.name
     const known = servers.get(key) ?? {server, data, connections: new Map()}
     servers.set(key, known)
+
     for (const connection of connectionsOf(data)) {
       const cid = conform(connection.cid, 0 as Integer)
-      known.connections.set(cid, {...known.connections.get(cid), ...connection, ...(account && {account})})
+      known.connections.set(cid, {
+        ...known.connections.get(cid),
+        ...connection,
+        ...(account && {account}),
+      })
     }
   }
+
   let isComplete = true
   for await (const text of ofServers) {
     const answer = readAnswer(text)
@@ -88,20 +118,35 @@ export async function* archivedConnections(
     else add(answer)
     isComplete &&= isFault(answer) || connectionsOf(answer.data).every(({account}) => account)
   }
-  if (!isComplete || servers.size === 0)
+
+  if (!isComplete || servers.size === 0) {
     for await (const {account, text} of ofAccounts()) {
       const answer = readAnswer(text)
       if (!isFault(answer)) add(answer, account)
     }
-  for (const {server, data, connections} of servers.values())
-    yield toJson({server, data: {...data, num_connections: connections.size, connections: [...connections.values()]}})
+  }
+
+  for (const {server, data, connections} of servers.values()) {
+    yield toJson({
+      server,
+      data: {...data, num_connections: connections.size, connections: [...connections.values()]},
+    })
+  }
 }
 
 const TRAFFIC = integers('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
 const VARIABLES = {
   start: '',
   ...TRAFFIC,
-  ...integers('mem', 'cores', 'cpu', 'connections', 'total_connections', 'subscriptions', 'slow_consumers'),
+  ...integers(
+    'mem',
+    'cores',
+    'cpu',
+    'connections',
+    'total_connections',
+    'subscriptions',
+    'slow_consumers',
+  ),
 }
 const ROUTE = {remote_name: '', ...integers('rid', 'pending_size'), ...TRAFFIC}
 const GATEWAY = {connection: {...integers('cid'), ...TRAFFIC}}
@@ -117,7 +162,8 @@ export async function askStatistics(
   {select, expect}: Pick<Question, 'select' | 'expect'>,
   read: (answer: Answer) => void,
 ): Promise<RequestOutcome> {
-  const [routes, gateways] = [await dataOf(archive, 'ROUTEZ'), await dataOf(archive, 'GATEWAYZ')]
+  const routes = await dataOf(archive, 'ROUTEZ')
+  const gateways = await dataOf(archive, 'GATEWAYZ')
   return archive.ask({kind: 'VARZ', select, expect}, (answer) => {
     const {id} = answer.server
     const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pick(answer.data, VARIABLES)
@@ -151,8 +197,12 @@ const routesOf = (data: unknown) =>
   }))
 
 function gatewaysOf(data: unknown) {
-  const {outbound_gateways, inbound_gateways} = conform(data, {outbound_gateways: {}, inbound_gateways: {}})
+  const {outbound_gateways, inbound_gateways} = conform(data, {
+    outbound_gateways: {},
+    inbound_gateways: {},
+  })
   const inbound = inbound_gateways as {[cluster: string]: unknown}
+
   return Object.entries(conformEach(outbound_gateways, GATEWAY)).map(([name, {connection}]) => {
     const incoming = inbound[name]
     return {

@@ -2,32 +2,44 @@ import type {Integer} from '../base/integers.ts'
 import {isObject} from '../jetstream/api.ts'
 
 /**
- * Converts data of a server to the type of a model: fields that are missing, null or of another type get the model's
- * value, and unknown fields are kept. The model of an array is `[model of each entry]`.
+ * Converts data of a server to the type of a model: fields that are missing, null or of another
+ * type get the model's value, and unknown fields are kept. The model of an array is
+ * `[model of each entry]`.
  */
 export function conform<T>(value: unknown, model: T): T {
-  if (Array.isArray(model)) return (Array.isArray(value) ? value.map((entry) => conform(entry, model[0])) : []) as T
+  if (Array.isArray(model)) {
+    return (Array.isArray(value) ? value.map((entry) => conform(entry, model[0])) : []) as T
+  }
+
   if (isObject(model)) {
     const whole = isObject(value) ? {...value} : {}
     for (const field in model) whole[field] = conform(whole[field], model[field] as unknown)
     return whole as T
   }
+
   if (typeof value === typeof model) return value as T
   if (typeof model === 'number' && typeof value === 'bigint') return value as T
-  if (typeof model === 'string' && (typeof value === 'number' || typeof value === 'bigint')) return String(value) as T
+  if (typeof model === 'string' && (typeof value === 'number' || typeof value === 'bigint')) {
+    return String(value) as T
+  }
+
   return model
 }
 
 /** Like `conform`, for each value of an object that has names as keys. */
 export function conformEach<T>(value: unknown, model: T): {[name: string]: T} {
   if (!isObject(value)) return {}
-  return Object.fromEntries(Object.entries(value).map(([name, entry]) => [name, conform(entry, model)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, entry]) => [name, conform(entry, model)]),
+  )
 }
 
 /** Like `conform`, without unknown fields. */
 export function pick<T extends object>(value: unknown, model: T): T {
   const whole = conform(value, model)
-  return Object.fromEntries(Object.keys(model).map((field) => [field, whole[field as keyof T]])) as T
+  return Object.fromEntries(
+    Object.keys(model).map((field) => [field, whole[field as keyof T]]),
+  ) as T
 }
 
 /** The part of a model with integers. */

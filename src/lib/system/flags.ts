@@ -25,7 +25,10 @@ export const selected = ({
   tags,
 })
 
-export const archive = text('FILE', 'Read from an archive of `nats audit gather` instead of live servers')
+export const archive = text(
+  'FILE',
+  'Read from an archive of `nats audit gather` instead of live servers',
+)
 
 /** Milliseconds of a duration from 0; a number without a unit is seconds, as in the Go client. */
 export function parseSeconds(text: string): number | undefined {

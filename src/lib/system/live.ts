@@ -28,7 +28,10 @@ import {
 const PING = '$SYS.REQ.SERVER.PING'
 /** Last token of the reply subject of a PING. */
 const PING_REPLY = 'ping'
-/** More responses at once could exceed 64 MiB of pending data, at which a server disconnects a client. */
+/**
+ * More responses at once could exceed 64 MiB of pending data, at which a server disconnects a
+ * client.
+ */
 const MAX_CONCURRENT = 50
 
 /** Sends requests to running servers. */
@@ -64,8 +67,9 @@ export class LiveServers implements Servers {
 }
 
 /**
- * One request to all servers. It starts with a PING, which every server answers, selected or not: this shows which
- * responses are still missing. With many servers, the request is then sent to each of them separately.
+ * One request to all servers. It starts with a PING, which every server answers, selected or not:
+ * this shows which responses are still missing. With many servers, the request is then sent to each
+ * of them separately.
  */
 class Broadcast {
   private readonly nc: NatsConnection
@@ -96,7 +100,12 @@ class Broadcast {
   private end: (error?: unknown) => void = () => {}
   private cancel = () => {}
 
-  constructor(nc: NatsConnection, timeout: number, question: Question, read: (answer: Answer) => void) {
+  constructor(
+    nc: NatsConnection,
+    timeout: number,
+    question: Question,
+    read: (answer: Answer) => void,
+  ) {
     this.nc = nc
     this.timeout = timeout
     this.question = question
@@ -113,6 +122,7 @@ class Broadcast {
         else resolve()
       }
     })
+
     // Outside the system account a subscriber to `>` may receive the PING without answering.
     const cancelAsking = after(MIN_SILENCE_MS, () => {
       if (this.known.size === 0 && !this.requests.has('0')) this.askAll()
@@ -127,6 +137,7 @@ class Broadcast {
         }
       },
     })
+
     try {
       if ('subject' in KINDS[this.question.kind]) {
         // Servers without data of the account do not respond.
@@ -136,6 +147,7 @@ class Broadcast {
         this.nc.publish(PING, '', {reply: `${this.inbox}.${PING_REPLY}`})
         this.checkPermission()
       }
+
       this.wait()
       await ended
     } finally {
@@ -143,13 +155,20 @@ class Broadcast {
       this.cancel()
       if (!this.nc.isClosed()) subscription.unsubscribe()
     }
+
     return this.outcome()
   }
 
   /** A server reports a permission violation before it answers the flush. */
-  private readonly checkPermission = () => void this.nc.flush().catch((error) => isRefusal(error) && this.end(error))
+  private readonly checkPermission = () =>
+    void this.nc.flush().catch((error) => isRefusal(error) && this.end(error))
 
-  private request(subject: string, options: object, offset: number, token = String(this.requests.size)): void {
+  private request(
+    subject: string,
+    options: object,
+    offset: number,
+    token = String(this.requests.size),
+  ): void {
     this.requests.set(token, {offset, sent: performance.now()})
     this.nc.publish(subject, toJson(options), {reply: `${this.inbox}.${token}`})
   }
@@ -162,7 +181,10 @@ class Broadcast {
 
   private askNext(): void {
     const {options = {}, kind} = this.question
-    while (this.asked < this.queue.length && this.asked - this.done.size - this.faults.length < MAX_CONCURRENT) {
+    while (
+      this.asked < this.queue.length &&
+      this.asked - this.done.size - this.faults.length < MAX_CONCURRENT
+    ) {
       const {id} = this.queue[this.asked++]!
       this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, 0, id)
     }
@@ -170,16 +192,20 @@ class Broadcast {
 
   private take(message: Msg): void {
     if (this.isOver) return
+
     const token = message.subject.slice(this.inbox.length + 1)
     const {offset, sent} = this.requests.get(token) ?? {offset: 0, sent: this.started}
     const now = performance.now()
-    if (message.data.length === 0 && message.headers?.code === 503) this.takeNoResponders(token)
-    else {
+
+    if (message.data.length === 0 && message.headers?.code === 503) {
+      this.takeNoResponders(token)
+    } else {
       this.last = now - this.started
       const answer = readAnswer(message.string(), now - sent)
       if (token === PING_REPLY) this.takePing(answer)
       else this.takeAnswer(answer, offset)
     }
+
     this.askNext()
     if (this.isComplete()) this.end()
     else this.wait()
@@ -206,29 +232,35 @@ class Broadcast {
       this.faults.push(answer)
       return
     }
+
     const {server, data} = answer
     const {select = {}, kind, options} = this.question
     if (!isSelected(server, select)) return
     // Ignore duplicates.
     if (this.done.has(server.id) || (offset === 0 && this.begun.has(server.id))) return
+
     this.begun.add(server.id)
     const next = nextPage(this.question, data, offset)
     if (next === undefined) this.done.add(server.id)
     else this.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, {...options, offset: next}, next)
+
     if (!isBeyondEnd(this.question, data, offset)) this.read(answer)
   }
 
   private isComplete(): boolean {
     const {expect = Infinity, select = {}} = this.question
     if (this.done.size >= expect) return true
-    if (this.withoutResponders.has('0')) return this.withoutResponders.has(PING_REPLY) || this.known.size > 0
+    if (this.withoutResponders.has('0')) {
+      return this.withoutResponders.has(PING_REPLY) || this.known.size > 0
+    }
     return this.active > 0 && this.known.size >= this.active && this.missing(select).length === 0
   }
 
   private missing(select: ServerSelection): ServerInfo[] {
     const hasFailed = (name: string) => this.faults.some(({server}) => server === name)
     return [...this.known.values()].filter(
-      (server) => isSelected(server, select) && !this.done.has(server.id) && !hasFailed(server.name),
+      (server) =>
+        isSelected(server, select) && !this.done.has(server.id) && !hasFailed(server.name),
     )
   }
 
@@ -246,31 +278,45 @@ class Broadcast {
     const {active, known, faults} = this
     if (this.begun.size === 0) throw this.failure(select)
     if (this.done.size >= expect) return {faults, active}
+
     const silent = this.missing(select).map(({id, name}) => ({
       server: name,
       problem: this.begun.has(id) ? 'its answer is incomplete' : 'it did not answer',
     }))
-    const unknown = faults.filter(({server}) => ![...known.values()].some(({name}) => name === server)).length
+    const unknown = faults.filter(
+      ({server}) => ![...known.values()].some(({name}) => name === server),
+    ).length
+
     // Whether an unknown server would match a selection cannot be determined.
     const isWhole = !Object.values(select).some(Boolean)
-    const wanted = Number.isFinite(expect) ? expect - this.done.size - silent.length - faults.length : 0
+    const wanted = Number.isFinite(expect)
+      ? expect - this.done.size - silent.length - faults.length
+      : 0
     const unseen = Math.max(0, isWhole ? active - known.size - unknown : wanted)
-    return {faults: [...faults, ...silent, ...Array(unseen).fill({problem: 'it did not answer'})], active}
+    return {
+      faults: [...faults, ...silent, ...Array(unseen).fill({problem: 'it did not answer'})],
+      active,
+    }
   }
 
   /** The error when no server responded. */
   private failure(select: ServerSelection): CliError {
     const known = [...this.known.values()]
-    if (this.faults.length > 0) return new CliError(`no server could answer: ${describeFaults(this.faults)}`)
-    if (this.withoutResponders.has('0') && known.length > 0)
+    if (this.faults.length > 0) {
+      return new CliError(`no server could answer: ${describeFaults(this.faults)}`)
+    }
+    if (this.withoutResponders.has('0') && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
+    }
     if (this.withoutResponders.has('0')) return noSystemAccount()
-    if (known.length > 0 && !known.some((server) => isSelected(server, select)))
+    if (known.length > 0 && !known.some((server) => isSelected(server, select))) {
       return noSuchServer(
         select,
         known.map(({name}) => name),
         this.active - known.length,
       )
+    }
+
     checkLiveness(this.nc)
     return new CliError(
       `no server answered on ${getRequestSubject(this.question.kind)} within ${goDuration(this.timeout)}`,

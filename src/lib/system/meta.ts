@@ -6,10 +6,15 @@ import {conform} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'
 
 /**
- * The Raft group of all servers with JetStream, in one cluster or several joined by gateways. Its leader places all
- * streams.
+ * The Raft group of all servers with JetStream, in one cluster or several joined by gateways. Its
+ * leader places all streams.
  */
-export type MetaGroup = {name: string; leader: string; peer: string; replicas: (PeerInfo & {peer: string})[]}
+export type MetaGroup = {
+  name: string
+  leader: string
+  peer: string
+  replicas: (PeerInfo & {peer: string})[]
+}
 
 const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
 
@@ -17,7 +22,8 @@ const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
  * The group as its leader reports it; undefined without a leader.
  *
  * @param answers JSZ responses of all servers
- * @throws CliError if there are several groups, such as a hub and its leaf nodes: any of them could handle a request
+ * @throws CliError if there are several groups, such as a hub and its leaf nodes: any of them could
+ *   handle a request
  */
 export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
   const led = answers.flatMap(({server, data}) => {
@@ -25,6 +31,7 @@ export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
     return meta.leader !== '' && meta.leader === server.name ? [meta] : []
   })
   if (led.length <= 1) return led[0]
+
   const names = led.map(({name, leader}) => `${leader} (cluster ${name})`).toSorted()
   throw new CliError(`there are ${led.length} JetStream meta leaders: ${names.join(', ')}`, {
     exitCode: ExitCode.Conflict,
@@ -46,11 +53,20 @@ export async function readMetaGroup(
   const answers = all.answers.filter(({server}) => domain === undefined || server.domain === domain)
   const group = findMetaGroup(answers)
   if (group) return {...group, running: answers.map(({server}) => server.name)}
-  if (answers.some(({data}) => data.meta_cluster)) throw new CliError('the JetStream cluster has no leader')
-  throw new CliError('there is no JetStream cluster here', {hint: 'a single server has no meta leader'})
+  if (answers.some(({data}) => data.meta_cluster)) {
+    throw new CliError('the JetStream cluster has no leader')
+  }
+
+  throw new CliError('there is no JetStream cluster here', {
+    hint: 'a single server has no meta leader',
+  })
 }
 
-/** The group for `stepDown`. @param expect number of running servers */
+/**
+ * The group for `stepDown`.
+ *
+ * @param expect number of running servers
+ */
 export const metaLeadership = (servers: Servers, expect: number): RaftGroup => ({
   title: 'the JetStream cluster',
   requesting: (old, size) => `Requesting leader step down of "${old}" in a ${size} peer RAFT group`,

@@ -3,22 +3,36 @@ import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {readInteger} from '../base/integers.ts'
 import {parseJson, toJson} from '../base/json.ts'
 import {isObject, type Json} from '../jetstream/api.ts'
-import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo, STOPPED} from './answer.ts'
+import {
+  type Answer,
+  type Fault,
+  isFault,
+  NO_ANSWER,
+  readAnswer,
+  type ServerInfo,
+  STOPPED,
+} from './answer.ts'
 import {conform} from './conform.ts'
 import {KINDS, type KindFacts, type Question} from './servers.ts'
 
 /**
- * Requests monitoring data from one server, page by page to limit memory. A server that is too old for the request
- * yields nothing.
+ * Requests monitoring data from one server, page by page to limit memory. A server that is too old
+ * for the request yields nothing.
  *
  * @param timeout for each response, in milliseconds
  * @returns the responses; no more follow after a fault
  */
-export async function* askServer(nc: NatsConnection, {id, name}: ServerInfo, question: Question, timeout: number) {
+export async function* askServer(
+  nc: NatsConnection,
+  {id, name}: ServerInfo,
+  question: Question,
+  timeout: number,
+) {
   const ask = async (kind: string, options: object) => {
     const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${kind}`, toJson(options), {timeout})
     return readAnswer(reply.string())
   }
+
   const {kind, options = {}} = question
   for (let offset: number | undefined = 0; offset !== undefined; ) {
     let answer: Answer | Fault
@@ -31,10 +45,12 @@ export async function* askServer(nc: NatsConnection, {id, name}: ServerInfo, que
       if (!isOld) yield {server: name, problem}
       return
     }
+
     if (isFault(answer)) {
       yield {...answer, server: name}
       return
     }
+
     if (!isBeyondEnd(question, answer.data, offset)) yield answer
     offset = nextPage(question, answer.data, offset)
   }
@@ -45,13 +61,25 @@ function problemOf(error: Error): string {
   return error.name === 'TimeoutError' ? NO_ANSWER : describeError(error).message
 }
 
-/** The offset of the next page of a list; undefined after the last page. @param offset of the current page */
-export function nextPage({kind, onePage, options = {}}: Question, data: Json, offset: number): number | undefined {
+/**
+ * The offset of the next page of a list; undefined after the last page.
+ *
+ * @param offset of the current page
+ */
+export function nextPage(
+  {kind, onePage, options = {}}: Question,
+  data: Json,
+  offset: number,
+): number | undefined {
   const {list, total}: KindFacts = KINDS[kind]
   // A request for one account or connection lists only that one, whatever the total is.
-  if (!list || onePage || (kind === 'JSZ' && 'account' in options) || 'cid' in options) return undefined
+  if (!list || onePage || (kind === 'JSZ' && 'account' in options) || 'cid' in options) {
+    return undefined
+  }
+
   const entries = data[list]
   if (!Array.isArray(entries) || entries.length === 0) return undefined
+
   const next = offset + entries.length
   return next < readInteger(data[total!]) ? next : undefined
 }
@@ -63,7 +91,11 @@ export function isBeyondEnd({kind}: Question, data: Json, offset: number): boole
   return offset > 0 && Array.isArray(entries) && entries.length === 0
 }
 
-/** Sends a command to one server. @throws CliError if the server refuses it (1) or does not support it (7) */
+/**
+ * Sends a command to one server.
+ *
+ * @throws CliError if the server refuses it (1) or does not support it (7)
+ */
 export async function commandServer(
   nc: NatsConnection,
   {id, name, ver}: Pick<ServerInfo, 'id' | 'name' | 'ver'>,
@@ -71,16 +103,22 @@ export async function commandServer(
   options: object,
   timeout: number,
 ): Promise<Json> {
-  const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${command}`, toJson(options), {timeout}).catch((error) => {
-    if (error.cause?.name !== 'NoResponders') throw error
-    throw new CliError(`server ${name} (${ver}) does not support ${command}`, {
-      exitCode: ExitCode.NoResponders,
-      hint: 'this needs nats-server 2.10 or later',
+  const reply = await nc
+    .request(`$SYS.REQ.SERVER.${id}.${command}`, toJson(options), {timeout})
+    .catch((error) => {
+      if (error.cause?.name !== 'NoResponders') throw error
+      throw new CliError(`server ${name} (${ver}) does not support ${command}`, {
+        exitCode: ExitCode.NoResponders,
+        hint: 'this needs nats-server 2.10 or later',
+      })
     })
-  })
+
   const answer = parseJson(reply.string())
   if (!isObject(answer)) throw new CliError(`cannot read the response of server ${name}`)
-  if (answer.error) throw new CliError(`server ${name}: ${conform(answer.error, {description: ''}).description}`)
+  if (answer.error) {
+    throw new CliError(`server ${name}: ${conform(answer.error, {description: ''}).description}`)
+  }
+
   return answer
 }
 
@@ -101,10 +139,15 @@ type UserInfo = {
   permissions?: Permissions | null
 }
 
-/** The user of a connection; empty if the server does not support this (before 2.10) or does not permit it. */
+/**
+ * The user of a connection; empty if the server does not support this (before 2.10) or does not
+ * permit it.
+ */
 export async function userInfo(nc: NatsConnection): Promise<UserInfo> {
   try {
-    const answer: unknown = JSON.parse((await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string())
+    const answer: unknown = JSON.parse(
+      (await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string(),
+    )
     return isObject(answer) && isObject(answer.data) ? (answer.data as UserInfo) : {}
   } catch {
     return {}

@@ -5,8 +5,8 @@ import {type Answer, type Fault, NO_ANSWER, type ServerInfo, UNNAMED} from './an
 import {conform} from './conform.ts'
 
 /**
- * Monitoring endpoints of servers. `list` and `total` are the fields of paged responses with the entries and the length
- * of the whole list.
+ * Monitoring endpoints of servers. `list` and `total` are the fields of paged responses with the
+ * entries and the length of the whole list.
  */
 export const KINDS = {
   ACCOUNTZ: {file: 'accounts'},
@@ -73,8 +73,8 @@ export type Servers = {
   /**
    * Passes on each response as it arrives. A server sends a long list in several responses.
    *
-   * @throws CliError if no server responded: none matches (3), the user has no access to the system account (4), or a
-   *   timeout (6)
+   * @throws CliError if no server responded: none matches (3), the user has no access to the system
+   *   account (4), or a timeout (6)
    */
   ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome>
 }
@@ -89,9 +89,12 @@ export async function collectAnswers(
 
 /** `N3: it did not answer; 2 unknown servers did not respond` */
 export function describeFaults(faults: Fault[]): string {
-  const known = faults.filter(({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER)
+  const known = faults.filter(
+    ({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER,
+  )
   const texts = known.map(
-    ({server = UNNAMED, problem, code}) => `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
+    ({server = UNNAMED, problem, code}) =>
+      `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
   )
   const unknown = faults.length - known.length
   if (unknown > 0) texts.push(`${counted(unknown, 'unknown server')} did not respond`)
@@ -100,8 +103,9 @@ export function describeFaults(faults: Fault[]): string {
 
 function describeMissing(faults: Fault[], answered: number | undefined): string {
   const named = faults.filter(({server}) => server !== undefined)
-  if (answered === undefined || named.length === faults.length)
+  if (answered === undefined || named.length === faults.length) {
     return `${counted(faults.length, 'server')} not included: ${describeFaults(faults)}`
+  }
   const details = named.length > 0 ? `: ${describeFaults(named)}` : ''
   return `${answered} of ${answered + faults.length} servers answered${details}`
 }
@@ -122,21 +126,30 @@ export const noSystemAccount = (): CliError =>
     hint: 'log in with the credentials of such a user, or select a context that has them (--context)',
   })
 
-/** @param names all known servers @param silent number of other servers, which did not respond and may match */
+/**
+ * @param names all known servers
+ * @param silent number of other servers, which did not respond and may match
+ */
 export function noSuchServer(select: ServerSelection, names: string[], silent = 0): CliError {
   const known = names.toSorted().join(', ')
-  if (silent > 0)
+  if (silent > 0) {
     return new CliError(`no server with ${describeSelection(select)} answered`, {
       exitCode: ExitCode.Timeout,
       hint: `${counted(silent, 'server')} did not answer at all; those that did are ${known}`,
     })
+  }
+
   return new CliError(`there is no server with ${describeSelection(select)}`, {
     exitCode: ExitCode.NotFound,
     hint: names.length > 0 ? `the servers are ${known}` : undefined,
   })
 }
 
-/** The name of the only server. @throws UsageError that lists the servers if there are several */
+/**
+ * The name of the only server.
+ *
+ * @throws UsageError that lists the servers if there are several
+ */
 export async function onlyServer(servers: Servers): Promise<string> {
   const {answers, active} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
@@ -145,13 +158,17 @@ export async function onlyServer(servers: Servers): Promise<string> {
 }
 
 /** Selects a server by its name or its id (`NCZFH2…`, a public NKEY). */
-export const byNameOrId = (word: string): ServerSelection => (/^N[A-Z2-7]{55}$/.test(word) ? {id: word} : {name: word})
+export const byNameOrId = (word: string): ServerSelection =>
+  /^N[A-Z2-7]{55}$/.test(word) ? {id: word} : {name: word}
 
 /**
- * Adds a selection to the options of a request. Servers before 2.11 also match a part of a name: check them with
- * `isSelected`.
+ * Adds a selection to the options of a request. Servers before 2.11 also match a part of a name:
+ * check them with `isSelected`.
  */
-export function withSelection(options: object, {name, host, cluster, tags}: ServerSelection): object {
+export function withSelection(
+  options: object,
+  {name, host, cluster, tags}: ServerSelection,
+): object {
   const filter = {
     ...(name ? {server_name: name} : {}),
     ...(host ? {host} : {}),
@@ -162,7 +179,10 @@ export function withSelection(options: object, {name, host, cluster, tags}: Serv
 }
 
 /** Whether a server matches. Names match as a whole: `n1` is not `n10`. */
-export function isSelected(server: ServerInfo, {name, id, host, cluster, tags = []}: ServerSelection): boolean {
+export function isSelected(
+  server: ServerInfo,
+  {name, id, host, cluster, tags = []}: ServerSelection,
+): boolean {
   const own = server.tags.map((tag) => tag.toLowerCase())
   return (
     (!name || server.name === name) &&
@@ -190,41 +210,50 @@ const MAX_CONCURRENT = 50
 const LIST = {system_account: '', accounts: ['']}
 
 /**
- * Resolves the name of an account to the id that servers use. In operator mode this is a public key, and the name is
- * its `name_tag`.
+ * Resolves the name of an account to the id that servers use. In operator mode this is a public
+ * key, and the name is its `name_tag`.
  *
  * @throws NotFoundError, or UsageError if several accounts have the name
  */
 export async function accountId(servers: Servers, name: string): Promise<string> {
   if (PUBLIC_KEY.test(name)) return name
+
   // An archive may have no accounts.
   const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(nothing)
   const owners = new Map<string, ServerInfo>()
   let isOperatorMode = false
+
   for (const {server, data} of answers) {
     const {system_account, accounts} = conform(data, LIST)
     isOperatorMode ||= PUBLIC_KEY.test(system_account)
     for (const account of accounts) owners.set(account, server)
   }
+
   if (!isOperatorMode || owners.has(name)) return name
 
   const found = new Set<string>()
   const ids = [...owners].filter(([id]) => PUBLIC_KEY.test(id))
   await forEachConcurrently(ids, MAX_CONCURRENT, async ([account, server]) => {
     const question: Question = {kind: 'ACCOUNTZ', options: {account}, server}
-    for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers)
-      if (conform(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) found.add(account)
+    for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers) {
+      if (conform(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {
+        found.add(account)
+      }
+    }
   })
-  if (found.size === 0)
+  if (found.size === 0) {
     throw new NotFoundError(
       `account ${name} does not exist`,
       'only accounts in use can be found by name; give the public key of the account',
     )
-  if (found.size > 1)
+  }
+  if (found.size > 1) {
     throw new UsageError(
       `${found.size} accounts have the name ${name}`,
       `give a public key: ${[...found].sort().join(', ')}`,
     )
+  }
+
   return [...found][0]!
 }
 
@@ -233,8 +262,16 @@ function nothing(error: unknown): {answers: Answer[]} {
   throw error
 }
 
-/** Resolves the account in the options of a request: see `accountId`. @param known a cache */
-export async function withAccountId(servers: Servers, question: Question, known: Map<string, string>) {
+/**
+ * Resolves the account in the options of a request: see `accountId`.
+ *
+ * @param known a cache
+ */
+export async function withAccountId(
+  servers: Servers,
+  question: Question,
+  known: Map<string, string>,
+) {
   const options = question.options as {[name: string]: unknown} | undefined
   const option = OPTIONS.find((name) => options?.[name])
   if (!option) return question

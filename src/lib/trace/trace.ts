@@ -11,15 +11,19 @@ import {conform} from '../system/conform.ts'
 import {compare, encodedHeaders, inboxPrefix, parseSemVer} from '../wire/internals.ts'
 
 const FIRST_VERSION = '2.11.0'
-/** In a dry run, missing reports count as lost after this many times the time that the previous ones took. */
+/**
+ * In a dry run, missing reports count as lost after this many times the time that the previous ones
+ * took.
+ */
 const SILENCE_FACTOR = 10
 const MIN_SILENCE_MS = 300
 
 /**
- * Publishes a traced message (ADR-41), and returns the reports of the servers on its route in order. Late reports are
- * missing.
+ * Publishes a traced message (ADR-41), and returns the reports of the servers on its route in
+ * order. Late reports are missing.
  *
- * @throws CliError if the server is too old, because it would deliver the message, or does not answer in time (6)
+ * @throws CliError if the server is too old, because it would deliver the message, or does not
+ *   answer in time (6)
  */
 export async function traceMessage(
   nc: NatsConnection,
@@ -27,15 +31,17 @@ export async function traceMessage(
   {deliver, timeout}: {deliver: boolean; timeout: number},
 ): Promise<Hop[]> {
   const {version = ''} = nc.info ?? {}
-  if (compare(parseSemVer(version), parseSemVer(FIRST_VERSION)) < 0)
+  if (compare(parseSemVer(version), parseSemVer(FIRST_VERSION)) < 0) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
       hint: `servers from ${FIRST_VERSION} on can: connect to one of those`,
     })
+  }
 
   const inbox = createInbox(inboxPrefix(nc))
   const refused = failure()
   let count = 0
   let onHop: (hop: Hop) => void = () => {}
+
   const subscription = nc.subscribe(`${inbox}.*`, {
     callback: (error, report) => {
       if (error) return refused.fail(error)
@@ -52,6 +58,7 @@ export async function traceMessage(
     const started = performance.now()
     const hops: Hop[] = []
     let cancel = () => {}
+
     const ended = new Promise<void>((end) => {
       cancel = after(timeout, end)
       onHop = (hop) => {
@@ -64,6 +71,7 @@ export async function traceMessage(
       }
     })
     nc.publish(subject, data, {headers: encodedHeaders(block)})
+
     // The trace reports missing permissions.
     nc.flush().catch(() => {})
     await Promise.race([ended, refused.failed]).finally(cancel)
@@ -71,14 +79,15 @@ export async function traceMessage(
   }
 
   try {
-    // The dry run comes first, because a server behind a gateway may not know our subscription yet, and its first
-    // report would be lost.
+    // The dry run comes first, because a server behind a gateway may not know our subscription yet,
+    // and its first report would be lost.
     let hops = await send(true)
     if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send(false)
     if (hops.length > 0) return hops.sort((a, b) => (a.hop < b.hop ? -1 : 1))
   } finally {
     if (!nc.isClosed()) subscription.unsubscribe()
   }
+
   throw new CliError(`the server did not report the message within ${goDuration(timeout)}`, {
     exitCode: ExitCode.Timeout,
     hint: 'raise --timeout to wait longer',
@@ -92,7 +101,10 @@ function isComplete(hops: Hop[]): boolean {
   return reported.has('') && hops.every(({steps}) => steps.every(isReported))
 }
 
-/** Kinds of connections in the order of their numbers in the protocol: name, label of their IDs, and arrow. */
+/**
+ * Kinds of connections in the order of their numbers in the protocol: name, label of their IDs, and
+ * arrow.
+ */
 const KINDS = {
   client: ['Client', 'cid', '--C'],
   router: ['Router', 'rid', '-->'],
@@ -106,7 +118,10 @@ type Kind = keyof typeof KINDS
 
 type Connection = {kind: Kind; id: Integer; name?: string}
 
-/** A step of a server, or the error that prevented it. Times are RFC 3339, by the clock of the server. */
+/**
+ * A step of a server, or the error that prevented it. Times are RFC 3339, by the clock of the
+ * server.
+ */
 type Step = {time: string; error?: string} & (
   | {type: 'mapping'; to: string}
   /** The message goes to another account, which imports the subject. */
@@ -121,7 +136,10 @@ type Step = {time: string; error?: string} & (
 
 /** The report of one server about a traced message (ADR-41). */
 type Hop = {
-  /** '' for the first server, `1.2` for the second server to which the first of its neighbours sent the message. */
+  /**
+   * '' for the first server, `1.2` for the second server to which the first of its neighbours sent
+   * the message.
+   */
   hop: string
   server: {name: string; id: string; cluster: string; version: string}
   time: string
@@ -159,6 +177,7 @@ function readHop(text: string): Hop | undefined {
   const {server, request, events} = conform(tryJson(text) as typeof TRACE, TRACE)
   const {name, id, cluster, ver} = server
   if (!id) return undefined
+
   const {ts, acc, subj, error, ...connection} = events.find(({type}) => type === 'in') ?? EVENT
   return {
     hop: request.header['Nats-Trace-Hop'][0] ?? '',
@@ -177,13 +196,20 @@ function readStep(event: typeof EVENT, own: string): Step | undefined {
   if (type === 'sm') return {type: 'mapping', ...common, to}
   if (type === 'se') return {type: 'stream export', ...common, account, to}
   if (type === 'si') return {type: 'service import', ...common, account, from, to}
-  if (type === 'js') return {type: 'jetstream', ...common, stream, subject, stored: !nointerest && !error}
+  if (type === 'js') {
+    return {type: 'jetstream', ...common, stream, subject, stored: !nointerest && !error}
+  }
   if (type !== 'eg') return undefined
+
   const details = {subject: sub || undefined, queue: queue || undefined, hop: hop || undefined}
   return {type: 'egress', ...common, ...connectionOf(event), account: account || own, ...details}
 }
 
-const connectionOf = ({kind, cid, name}: Pick<typeof EVENT, 'kind' | 'cid' | 'name'>): Connection => ({
+const connectionOf = ({
+  kind,
+  cid,
+  name,
+}: Pick<typeof EVENT, 'kind' | 'cid' | 'name'>): Connection => ({
   kind: (Object.keys(KINDS) as Kind[])[kind] ?? 'client',
   id: cid,
   name: name || undefined,
@@ -193,11 +219,14 @@ type Route = ReturnType<typeof toRoute>
 
 export function toRoute(subject: string, delivered: boolean, hops: Hop[]) {
   const steps = hops.flatMap((hop) => hop.steps)
-  const sent = steps.filter((step) => step.type === 'egress' || (step.type === 'jetstream' && step.stored))
+  const sent = steps.filter(
+    (step) => step.type === 'egress' || (step.type === 'jetstream' && step.stored),
+  )
   const good = sent.filter((step) => !step.error)
   const kinds = good.map((step) => (step.type === 'egress' ? step.kind : 'jetstream'))
   const egress: {[kind in Kind]?: number} = {}
   for (const kind of kinds) egress[kind] = (egress[kind] ?? 0) + 1
+
   return {
     subject,
     /** Whether the message was delivered, and not only traced. */
@@ -221,11 +250,18 @@ const untraced = (hop: Hop, hops: Hop[]): string[] =>
     return isLost ? [`server ${step.name}`] : []
   })
 
-/** Whether another account received the message and did not report it, without `allow_trace` or subscribers. */
-function isBoundary(step: Step, {steps}: Hop): step is Extract<Step, {type: 'stream export' | 'service import'}> {
+/**
+ * Whether another account received the message and did not report it, without `allow_trace` or
+ * subscribers.
+ */
+function isBoundary(
+  step: Step,
+  {steps}: Hop,
+): step is Extract<Step, {type: 'stream export' | 'service import'}> {
   if (step.type !== 'stream export' && step.type !== 'service import') return false
   return !steps.some(
-    (other) => other.type === 'jetstream' || (other.type === 'egress' && other.account === step.account),
+    (other) =>
+      other.type === 'jetstream' || (other.type === 'egress' && other.account === step.account),
   )
 }
 
@@ -248,13 +284,18 @@ function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): st
   const stamp = (time: string) => (timestamps ? `[${duration(between(hops[0]!.time, time))}] ` : '')
   const where = server.cluster === cluster ? '' : ` cluster:${quote(server.cluster)}`
   const head = `${stamp(hop.time)}${nameOf(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
-  const goesOn = steps.some((step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop))
+  const goesOn = steps.some(
+    (step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop),
+  )
+
   return [
     head,
     ...steps.flatMap((step) => {
       const [first = '', ...more] = renderStep(step, hop)
       const next =
-        step.type === 'egress' && step.hop && !step.error ? renderNext(step.hop, hops, timestamps, server.cluster) : []
+        step.type === 'egress' && step.hop && !step.error
+          ? renderNext(step.hop, hops, timestamps, server.cluster)
+          : []
       return [stamp(step.time) + first, ...more, ...next.map((line) => `    ${line}`)]
     }),
     ...(error ? [`${FAILED} ${error}`] : goesOn ? [] : [`${FAILED} No active interest`]),
@@ -271,21 +312,29 @@ function renderStep(step: Step, hop: Hop): string[] {
   const {error} = step
   const end = error ? `: ${error}` : ''
   if (step.type === 'mapping') return [`    Mapping subject:${quote(step.to)}${end}`]
+
   if (step.type === 'egress') {
     const queue = step.queue ? ` queue:${quote(step.queue)}` : ''
     const subject = step.subject ? ` subject:${quote(step.subject)}` : ''
     return [`${error ? FAILED : KINDS[step.kind][2]} ${nameOf(step)}${subject}${queue}${end}`]
   }
+
   if (step.type === 'jetstream') {
     const stream = `stream:${quote(step.stream)}`
-    if (step.stored) return [`--J JetStream action:"stored" ${stream} subject:${quote(step.subject)}`]
+    if (step.stored) {
+      return [`--J JetStream action:"stored" ${stream} subject:${quote(step.subject)}`]
+    }
     return [`${FAILED} JetStream ${stream}${end || ': not stored, as no consumer is interested'}`]
   }
+
   const {account, to} = step
   const isExport = step.type === 'stream export'
   const line = `    ${isExport ? 'Stream Export' : 'Service Import'} account:${quote(account)} subject:${quote(to)}${end}`
   if (!isBoundary(step, hop)) return [line]
-  const why = isExport ? 'its import has no allow_trace' : 'it has no subscribers, or the export has no allow_trace'
+
+  const why = isExport
+    ? 'its import has no allow_trace'
+    : 'it has no subscribers, or the export has no allow_trace'
   return [line, `${FAILED} Not traced in account ${account}: ${why}`]
 }
 
@@ -296,7 +345,9 @@ function nameOf({kind, name, id}: Connection): string {
 
 const quote = (text: string) => JSON.stringify(text)
 
-/** The difference of RFC 3339 times in milliseconds, to the nanosecond, which Date does not support. */
+/**
+ * The difference of RFC 3339 times in milliseconds, to the nanosecond, which Date does not support.
+ */
 function between(start: string, end: string): number {
   const rest = (time: string) => Number(/\.\d{3}(\d+)/.exec(time)?.[1]?.padEnd(6, '0') ?? 0) / 1e6
   return Date.parse(end) - Date.parse(start) + rest(end) - rest(start) || 0

@@ -1,4 +1,9 @@
-import {type Authenticator, type NatsConnection, type Status, setTransportFactory} from '@nats-io/nats-core/internal'
+import {
+  type Authenticator,
+  type NatsConnection,
+  type Status,
+  setTransportFactory,
+} from '@nats-io/nats-core/internal'
 import {Connection, type Handler} from './connection.ts'
 import {isTemporary} from './fault.ts'
 import {formatAddress, type Route, type Server} from './server.ts'
@@ -29,6 +34,7 @@ export class Client implements TransportOwner {
     this.first = first
     const {name, timeout, inboxPrefix, tls, authenticators} = options
     setTransportFactory({factory: () => new Transport()})
+
     this.connection = new Connection((status) => this.react(status), {
       owner: this,
       servers: [formatAddress(first)],
@@ -56,8 +62,8 @@ export class Client implements TransportOwner {
   }
 
   /**
-   * The server of the current connection or attempt, as given in the settings. If its address was learned from INFO,
-   * this is the first server.
+   * The server of the current connection or attempt, as given in the settings. If its address was
+   * learned from INFO, this is the first server.
    */
   get server(): Server {
     return this.serverAt(this.connection.getServer())
@@ -77,21 +83,30 @@ export class Client implements TransportOwner {
       this.transport?.discard()
       throw error
     }
+
     // An error may arrive together with the response to the login.
     if (this.fault) {
       void handler.close(this.fault)
       throw this.fault
     }
-    for (const server of options.servers) if (server !== first) handler.servers.addServer(formatAddress(server))
+
+    for (const server of options.servers) {
+      if (server !== first) handler.servers.addServer(formatAddress(server))
+    }
+
     return this.connection
   }
 
-  dial(transport: Transport, {hostname: host, port, tlsName}: Parameters<TransportOwner['dial']>[1]): Route {
+  dial(
+    transport: Transport,
+    {hostname: host, port, tlsName}: Parameters<TransportOwner['dial']>[1],
+  ): Route {
     this.transport = transport
     this.fault = undefined
     const address = formatAddress({host, port})
     const given = this.serverAt(address)
     const isGiven = formatAddress(given) === address
+
     return {
       ...this.options,
       server: isGiven ? given : {...given, host, port},
@@ -111,6 +126,7 @@ export class Client implements TransportOwner {
       handler.close(error)
       return
     }
+
     handler.connectError(error)
     this.transport?.disconnect()
   }
@@ -118,7 +134,9 @@ export class Client implements TransportOwner {
   /** Fails a login at once if the server hangs up, without waiting for the timeout. */
   closed(error?: Error): void {
     const {handler} = this
-    handler.connectError?.(handler.lastError || error || new Error('the server closed the connection'))
+    handler.connectError?.(
+      handler.lastError || error || new Error('the server closed the connection'),
+    )
   }
 
   private react(status: Status): void {

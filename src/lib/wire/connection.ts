@@ -34,7 +34,11 @@ export type Watcher = {
 
 /** Gets the messages that nats.js publishes and receives, but not those of tapped subscriptions. */
 export type Traffic = {
-  published(subject: string, payload: Payload | undefined, options: PublishOptions | undefined): void
+  published(
+    subject: string,
+    payload: Payload | undefined,
+    options: PublishOptions | undefined,
+  ): void
   /** `data` starts with `headers` bytes of headers. */
   received(subject: string, data: Uint8Array, headers: number): void
 }
@@ -43,20 +47,27 @@ export type Traffic = {
 const LARGE_BYTES = 16 * 1024
 
 /** In the types of nats.js the constructor is private. */
-const BaseConnection = NatsConnectionImpl as unknown as new (options: ConnectionOptions) => NatsConnectionImpl
+const BaseConnection = NatsConnectionImpl as unknown as new (
+  options: ConnectionOptions,
+) => NatsConnectionImpl
 
 /** `guardedCallback` is new in nats.js 3.5. */
 const BaseHandler = ProtocolHandler as unknown as new (
   options: ConnectionOptions,
   publisher: Publisher,
-) => ProtocolHandler & {guardedCallback(subscription: SubscriptionImpl, error: Error | null, message: Msg): void}
+) => ProtocolHandler & {
+  guardedCallback(subscription: SubscriptionImpl, error: Error | null, message: Msg): void
+}
 
 /** The connection that commands use. */
 export class Connection extends BaseConnection {
   declare protocol: Handler
 
   /** @param react is called for each status, between the watcher and nats.js */
-  constructor(react: (status: Status) => void, options: ConnectionOptions & {owner: TransportOwner}) {
+  constructor(
+    react: (status: Status) => void,
+    options: ConnectionOptions & {owner: TransportOwner},
+  ) {
     super(options)
     this.protocol = new Handler(this, react)
   }
@@ -74,6 +85,7 @@ export class Connection extends BaseConnection {
     } finally {
       protocol.flushing--
     }
+
     const {refused} = protocol
     protocol.refused = undefined
     if (refused) throw refused
@@ -84,7 +96,10 @@ export class Connection extends BaseConnection {
 export class Handler extends BaseHandler {
   watcher?: Watcher
   traffic?: Traffic
-  /** Gets everything that the server sends, and passes on to nats.js what is not for a tapped subscription. */
+  /**
+   * Gets everything that the server sends, and passes on to nats.js what is not for a tapped
+   * subscription.
+   */
   readonly tap = new Tap(this)
   /** The number of flushes that have not returned. */
   flushing = 0
@@ -102,6 +117,7 @@ export class Handler extends BaseHandler {
     super(connection.options, connection)
     this.react = react
     this.expectPong = watchPongs(this, connection.options.timeout!)
+
     for (const owner of [this.subscriptions, this.muxSubscriptions]) {
       const handle = owner.handleError.bind(owner) as (...args: unknown[]) => boolean
       owner.handleError = (...args: unknown[]) => {
@@ -133,6 +149,7 @@ export class Handler extends BaseHandler {
       super.sendCommand(command, ...payloads)
       return
     }
+
     // nats.js would copy each large payload into one buffer with its header.
     flushPending(this)
     const transport = this.transport as Transport
@@ -157,18 +174,35 @@ export class Handler extends BaseHandler {
   }
 
   override processMsg(message: MsgArg, data: Uint8Array): void {
-    this.traffic?.received(new TextDecoder().decode(message.subject), data, Math.max(0, message.hdr))
+    this.traffic?.received(
+      new TextDecoder().decode(message.subject),
+      data,
+      Math.max(0, message.hdr),
+    )
     super.processMsg(message, data)
   }
 
-  /** nats.js 3.5 prints what a message handler throws, and goes on. Here it ends the connection, as with 3.4. */
-  override guardedCallback(subscription: SubscriptionImpl, error: Error | null, message: Msg): void {
+  /**
+   * nats.js 3.5 prints what a message handler throws, and goes on. Here it ends the connection, as
+   * with 3.4.
+   */
+  override guardedCallback(
+    subscription: SubscriptionImpl,
+    error: Error | null,
+    message: Msg,
+  ): void {
     subscription.callback(error, message)
   }
 
   override dispatchStatus(status: Status): void {
-    if (status.type === 'error' && status.error !== this.reported && status.error instanceof PermissionViolationError)
+    if (
+      status.type === 'error' &&
+      status.error !== this.reported &&
+      status.error instanceof PermissionViolationError
+    ) {
       this.refused = status.error
+    }
+
     this.watcher?.status(status)
     this.react(status)
     super.dispatchStatus(status)
@@ -190,22 +224,27 @@ export class Handler extends BaseHandler {
   }
 }
 
-/** Whether the server has processed everything that was published, so that the connection can be closed at once. */
+/**
+ * Whether the server has processed everything that was published, so that the connection can be
+ * closed at once.
+ */
 export function isConfirmed(connection: NatsConnection): boolean {
   const {sent, confirmed} = (connection as Connection).protocol
   return sent === confirmed
 }
 
 /**
- * Notes that the server has processed everything that was sent. To be called after an answer that only the caller
- * recognizes, because it arrived at its own inbox.
+ * Notes that the server has processed everything that was sent. To be called after an answer that
+ * only the caller recognizes, because it arrived at its own inbox.
  */
 export function noteAnswer(connection: NatsConnection): void {
   const {protocol} = connection as Connection
   protocol.confirmed = protocol.sent
 }
 
-/** Sends framed protocol operations, in order with those of nats.js. Large blocks are not copied. */
+/**
+ * Sends framed protocol operations, in order with those of nats.js. Large blocks are not copied.
+ */
 export function sendOperations(connection: NatsConnection, bytes: Uint8Array): void {
   const {protocol} = connection as Connection
   const isLarge = bytes.length >= LARGE_BYTES
@@ -215,4 +254,5 @@ export function sendOperations(connection: NatsConnection, bytes: Uint8Array): v
 }
 
 /** Writes what nats.js has collected for the next write. */
-const flushPending = (handler: Handler): void => (handler as unknown as {flushPending(): void}).flushPending()
+const flushPending = (handler: Handler): void =>
+  (handler as unknown as {flushPending(): void}).flushPending()

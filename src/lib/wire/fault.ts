@@ -5,14 +5,16 @@ export class ServerFault extends Error {
   override name = 'ServerFault'
 }
 
-export const notTheProtocol = (cause?: unknown) => new ServerFault('what it sends is not the NATS protocol', {cause})
+export const notTheProtocol = (cause?: unknown) =>
+  new ServerFault('what it sends is not the NATS protocol', {cause})
 
 /** Whether an error was caused or sent by the server, and is not a fault of this program. */
-export const isFromServer = (error: Error): boolean => error instanceof ServerFault || error.name === 'ProtocolError'
+export const isFromServer = (error: Error): boolean =>
+  error instanceof ServerFault || error.name === 'ProtocolError'
 
 /**
- * Whether this connection, or the next one, works after an error (-ERR) from the server. Other errors are caused by
- * what was sent.
+ * Whether this connection, or the next one, works after an error (-ERR) from the server. Other
+ * errors are caused by what was sent.
  */
 export const isTemporary = ({message}: Error): boolean =>
   /stale connection|slow consumer|maximum .*(connections|subscriptions)|timeout|shutdown|authenticat|authoriz|account|credential/i.test(
@@ -29,17 +31,32 @@ export function checkedInfo(operation: Buffer): Buffer {
 
 /**
  * Checks the fields of INFO that nats.js relies on
- * (https://docs.nats.io/reference/reference-protocols/nats-protocol#info), and replaces a max_payload of -1 (no limit).
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol#info), and replaces a
+ * max_payload of -1 (no limit).
  */
 export function checkInfo(info: unknown): ServerInfo {
   const fail = (problem: string) => new ServerFault(`its INFO ${problem}`)
-  if (typeof info !== 'object' || info === null || Array.isArray(info)) throw fail('is not a JSON object')
-  const {version, max_payload: max, connect_urls: urls, server_id: id} = info as {[field: string]: unknown}
+  if (typeof info !== 'object' || info === null || Array.isArray(info)) {
+    throw fail('is not a JSON object')
+  }
+
+  const {
+    version,
+    max_payload: max,
+    connect_urls: urls,
+    server_id: id,
+  } = info as {[field: string]: unknown}
   if (typeof id !== 'string') throw fail('has no valid server_id')
-  if (typeof version !== 'string' || !/\d+\.\d+\.\d+/.test(version)) throw fail('has no valid version')
-  if (!Number.isInteger(max) || ((max as number) <= 0 && max !== -1)) throw fail('has no valid max_payload')
-  if (urls !== undefined && urls !== null && !(Array.isArray(urls) && urls.every(isAddress)))
+  if (typeof version !== 'string' || !/\d+\.\d+\.\d+/.test(version)) {
+    throw fail('has no valid version')
+  }
+  if (!Number.isInteger(max) || ((max as number) <= 0 && max !== -1)) {
+    throw fail('has no valid max_payload')
+  }
+  if (urls !== undefined && urls !== null && !(Array.isArray(urls) && urls.every(isAddress))) {
     throw fail('has connect_urls that are not addresses')
+  }
+
   return {...(info as ServerInfo), ...(max === -1 ? {max_payload: Number.MAX_SAFE_INTEGER} : {})}
 }
 

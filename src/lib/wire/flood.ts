@@ -6,12 +6,22 @@ const BLOCK_BYTES = 128 * 1024
 /** Unconfirmed blocks: enough to keep the server busy, with little memory. */
 const WINDOW = 8
 
-/** Encodes a PUB or HPUB operation (https://docs.nats.io/reference/reference-protocols/nats-protocol). */
-export function frame(message: {subject: string; reply?: string; headers?: Uint8Array; data: Uint8Array}): Buffer {
+/**
+ * Encodes a PUB or HPUB operation
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol).
+ */
+export function frame(message: {
+  subject: string
+  reply?: string
+  headers?: Uint8Array
+  data: Uint8Array
+}): Buffer {
   const {subject, reply, headers, data} = message
   const target = reply ? `${subject} ${reply}` : subject
   const size = data.length + (headers?.length ?? 0)
-  const head = headers ? `HPUB ${target} ${headers.length} ${size}\r\n` : `PUB ${target} ${size}\r\n`
+  const head = headers
+    ? `HPUB ${target} ${headers.length} ${size}\r\n`
+    : `PUB ${target} ${size}\r\n`
   return Buffer.concat([Buffer.from(head), headers ?? Buffer.alloc(0), data, Buffer.from('\r\n')])
 }
 
@@ -23,25 +33,34 @@ type FloodOptions = {
   signal: AbortSignal
 }
 
-export async function flood(nc: NatsConnection, bytes: Uint8Array, count: number, options: FloodOptions) {
+export async function flood(
+  nc: NatsConnection,
+  bytes: Uint8Array,
+  count: number,
+  options: FloodOptions,
+) {
   const {confirm, progress, signal} = options
   const perBlock = Math.max(1, Math.min(count, Math.floor(BLOCK_BYTES / bytes.length)))
   const block = Buffer.alloc(bytes.length * perBlock, bytes)
+
   const unconfirmed: {confirmed: Promise<void>; upTo: number}[] = []
   const settleOne = async () => {
     const {confirmed, upTo} = unconfirmed.shift()!
     await confirmed
     progress(upTo)
   }
+
   for (let sent = 0; sent < count && !signal.aborted; ) {
     const messages = Math.min(perBlock, count - sent)
     sendOperations(nc, messages === perBlock ? block : block.subarray(0, messages * bytes.length))
     sent += messages
     const confirmed = confirm()
+
     // settleOne() throws the first error; those of other blocks must not count as unhandled.
     confirmed.catch(() => {})
     unconfirmed.push({confirmed, upTo: sent})
     if (unconfirmed.length >= WINDOW) await settleOne()
   }
+
   while (unconfirmed.length > 0) await settleOne()
 }

@@ -5,7 +5,9 @@ const BLOCK_BYTES = 1024 * 1024
 
 export type FrameMessage = {subject: string; reply?: string; headers?: Uint8Array; data: Uint8Array}
 
-/** Changes the bytes that differ between messages, in the frame of message `index` at offset `at`. */
+/**
+ * Changes the bytes that differ between messages, in the frame of message `index` at offset `at`.
+ */
 export type Vary = (block: Buffer, at: number, index: number) => void
 
 /** PUB or HPUB operations of equal length, which are encoded once and sent in blocks. */
@@ -24,7 +26,10 @@ export class Frames {
     this.vary = vary
   }
 
-  /** Whether all messages are equal, so that a block can be sent again before its last write is complete. */
+  /**
+   * Whether all messages are equal, so that a block can be sent again before its last write is
+   * complete.
+   */
   get isConstant(): boolean {
     return this.vary === undefined
   }
@@ -52,7 +57,12 @@ export class Frames {
 }
 
 /** The offsets of the parts of a message in its operation. */
-export function layout(message: FrameMessage): {subjectEnd: number; replyEnd: number; headers: number; body: number} {
+export function layout(message: FrameMessage): {
+  subjectEnd: number
+  replyEnd: number
+  headers: number
+  body: number
+} {
   const {subject, reply, headers, data} = message
   const subjectEnd = (headers ? 5 : 4) + Buffer.byteLength(subject)
   const body = frame(message).length - 2 - data.length

@@ -1,5 +1,11 @@
 import type {TLSSocket} from 'node:tls'
-import type {Msg, MsgHdrs, NatsConnection, NatsConnectionImpl, ProtocolHandler} from '@nats-io/nats-core/internal'
+import type {
+  Msg,
+  MsgHdrs,
+  NatsConnection,
+  NatsConnectionImpl,
+  ProtocolHandler,
+} from '@nats-io/nats-core/internal'
 import {formatAddress} from './server.ts'
 import type {ShownCertificate, Transport} from './transport.ts'
 
@@ -11,29 +17,40 @@ import type {ShownCertificate, Transport} from './transport.ts'
 export {compare, parseSemVer} from '@nats-io/nats-core/internal'
 
 /** The protocol handler of a connection, which outlives reconnects. */
-export const getProtocolHandler = (nc: NatsConnection): ProtocolHandler => (nc as NatsConnectionImpl).protocol
+export const getProtocolHandler = (nc: NatsConnection): ProtocolHandler =>
+  (nc as NatsConnectionImpl).protocol
 
-export const getTransport = (nc: NatsConnection) => getProtocolHandler(nc).transport as Transport | undefined
+export const getTransport = (nc: NatsConnection) =>
+  getProtocolHandler(nc).transport as Transport | undefined
 
 export const isConnected = (nc: NatsConnection): boolean => getProtocolHandler(nc).connected
 
 /** The subject prefix of replies: `_INBOX`, or that of --inbox-prefix or the context. */
-export const inboxPrefix = (nc: NatsConnection): string => (nc as NatsConnectionImpl).options.inboxPrefix ?? '_INBOX'
+export const inboxPrefix = (nc: NatsConnection): string =>
+  (nc as NatsConnectionImpl).options.inboxPrefix ?? '_INBOX'
 
-/** The header block of a message with the original case and order of names; undefined without headers. */
+/**
+ * The header block of a message with the original case and order of names; undefined without
+ * headers.
+ */
 export function headerBlock(msg: Msg): Uint8Array | undefined {
   const {_msg, _rdata} = msg as unknown as {_msg: {hdr: number}; _rdata: Uint8Array}
   return _msg.hdr > 0 ? _rdata.subarray(0, _msg.hdr) : undefined
 }
 
 /** Lets nats.js publish an encoded header block. */
-export const encodedHeaders = (block: Uint8Array | undefined) => block && ({encode: () => block} as unknown as MsgHdrs)
+export const encodedHeaders = (block: Uint8Array | undefined) =>
+  block && ({encode: () => block} as unknown as MsgHdrs)
 
 export function getSecurity(nc: NatsConnection) {
   const {encrypted, socket, route} = getTransport(nc) ?? {}
   if (!encrypted) return undefined
+
   const tls = socket as TLSSocket
-  const issuer = Object.entries(tls.getPeerCertificate().issuer ?? {}).map(([name, value]) => `${name}=${value}`)
+  const issuer = Object.entries(tls.getPeerCertificate().issuer ?? {}).map(
+    ([name, value]) => `${name}=${value}`,
+  )
+
   return {
     /** TLS version, such as `1.3`. */
     version: tls.getProtocol()?.replace(/^TLSv/, '') ?? '',
@@ -54,8 +71,9 @@ export function getCertificate(nc: NatsConnection): ShownCertificate | undefined
 /** Ends all subscriptions, except the one for replies to requests. */
 export function removeSubscriptions(nc: NatsConnection): void {
   const {subscriptions} = getProtocolHandler(nc)
-  for (const subscription of [...subscriptions.subs.values()])
+  for (const subscription of [...subscriptions.subs.values()]) {
     if (subscription !== subscriptions.getMux()) subscription.unsubscribe()
+  }
 }
 
 /** The sockets of a connection: with TLS, there is one below the encrypted one. */
@@ -71,4 +89,5 @@ export function getPeerAddress(nc: NatsConnection): string {
 }
 
 /** Why the connection to the server ended; EOF if the server closed it without an error. */
-export const closeReason = (nc: NatsConnection): string => getTransport(nc)?.closeError?.message ?? 'EOF'
+export const closeReason = (nc: NatsConnection): string =>
+  getTransport(nc)?.closeError?.message ?? 'EOF'

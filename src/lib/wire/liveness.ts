@@ -5,10 +5,11 @@ import type {Transport} from './transport.ts'
 const INTERVAL_MS = 250
 
 /**
- * Disconnects from a server that does not answer a PING, so that nats.js reconnects. Every flush sends a PING. A server
- * is stuck if, for `timeout` milliseconds, it sent nothing and accepted none of the bytes that were written before the
- * PING. Later bytes do not count, because the operating system accepts them even if the server is stuck. Nor does the
- * time while this program does not read.
+ * Disconnects from a server that does not answer a PING, so that nats.js reconnects. Every flush
+ * sends a PING. A server is stuck if, for `timeout` milliseconds, it sent nothing and accepted none
+ * of the bytes that were written before the PING. Later bytes do not count, because the operating
+ * system accepts them even if the server is stuck. Nor does the time while this program does not
+ * read.
  *
  * @returns a function to call after each PING
  */
@@ -24,11 +25,13 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
     const transport = handler.transport as Transport
     const {stream, socket, received} = transport
     if (handler.pongs.length === 0 || !handler.connected) return stop()
+
     const sent = (socket?.bytesWritten ?? 0) - (socket?.writableLength ?? 0)
     if (handler.pongs[0] !== ping) {
       ping = handler.pongs[0]
       written = socket?.bytesWritten ?? 0
     }
+
     const now = performance.now()
     const current = received + Math.min(sent, written)
     if (current !== progress || stream?.isPaused()) {
@@ -40,6 +43,7 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
       transport.disconnect()
     }
   }
+
   const stop = () => {
     clearInterval(timer)
     timer = undefined
@@ -53,7 +57,10 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
   }
 }
 
-/** Checks the server after an expected message did not arrive. `watchPongs` disconnects if it is stuck. */
+/**
+ * Checks the server after an expected message did not arrive. `watchPongs` disconnects if it is
+ * stuck.
+ */
 export function checkLiveness(nc: NatsConnection): void {
   if (getProtocolHandler(nc).connected) nc.flush().catch(() => {})
 }

@@ -22,6 +22,9 @@ export interface Receiver<Delivery = Delivered> {
 
 /** Receives the messages of a tapped subscription. */
 export interface Listener extends Receiver<void> {
-  /** The subscription was refused (PermissionViolationError), or a method threw: no more messages follow. */
+  /**
+   * The subscription was refused (PermissionViolationError), or a method threw: no more messages
+   * follow.
+   */
   error(thrown: unknown): void
 }

@@ -8,7 +8,8 @@ const MAX_TOKENS = 5
 const MAX_SIZE = 64 * 1024 * 1024
 
 /**
- * A received message, as offsets into `chunk`. All messages share one Frame, which is valid only during the callback.
+ * A received message, as offsets into `chunk`. All messages share one Frame, which is valid only
+ * during the callback.
  */
 export class Frame {
   chunk: Buffer = Buffer.alloc(0)
@@ -44,8 +45,8 @@ export class Frame {
 const isSeparator = (byte: number) => byte === SPACE || byte === TAB || byte === CR || byte === LF
 
 /**
- * Whether `chunk` has these bytes at `at`. A loop, because a call of a Buffer method takes longer than a short
- * comparison.
+ * Whether `chunk` has these bytes at `at`. A loop, because a call of a Buffer method takes longer
+ * than a short comparison.
  */
 export function hasBytes(chunk: Buffer, at: number, bytes: Buffer): boolean {
   for (let i = 0; i < bytes.length; i++) if (chunk[at + i] !== bytes[i]) return false
@@ -56,9 +57,9 @@ type Next = {parse(operation: Buffer): void}
 
 /**
  * Splits the received bytes into protocol operations
- * (https://docs.nats.io/reference/reference-protocols/nats-protocol). Messages of `wanted` subscriptions go to
- * `onMessage` without creating an object for each; all other operations go to `next`. Only incomplete operations are
- * copied, once.
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol). Messages of `wanted`
+ * subscriptions go to `onMessage` without creating an object for each; all other operations go to
+ * `next`. Only incomplete operations are copied, once.
  */
 export class Scanner {
   private readonly next: Next
@@ -91,7 +92,11 @@ export class Scanner {
     }
   }
 
-  /** Keeps the start of an operation. @param size of the whole operation; 0 if unknown */
+  /**
+   * Keeps the start of an operation.
+   *
+   * @param size of the whole operation; 0 if unknown
+   */
   private keep(part: Buffer, size: number): void {
     const needed = Math.max(size, part.length)
     if (this.block.length < needed) this.block = Buffer.allocUnsafeSlow(needed)
@@ -100,7 +105,11 @@ export class Scanner {
     this.carried = part.length
   }
 
-  /** Continues the incomplete operation. @returns the start of the next one */
+  /**
+   * Continues the incomplete operation.
+   *
+   * @returns the start of the next one
+   */
   private complete(chunk: Buffer, at: number): number {
     const carry = this.carry!
     let to: number
@@ -116,6 +125,7 @@ export class Scanner {
       this.keep(Buffer.concat([carry, chunk.subarray(at, to)]), 0)
       if (newline < 0) return to
     }
+
     const whole = this.carry!
     const end = this.operation(whole, 0)
     this.carry = undefined
@@ -123,7 +133,11 @@ export class Scanner {
     return to
   }
 
-  /** Handles an operation if it is complete. @returns its end, or Infinity if its first line is incomplete */
+  /**
+   * Handles an operation if it is complete.
+   *
+   * @returns its end, or Infinity if its first line is incomplete
+   */
   private operation(chunk: Buffer, at: number): number {
     const letter = chunk[at]! | 32
     if (letter === 0x6d) return this.message(chunk, at, at + 3, 0)
@@ -134,23 +148,30 @@ export class Scanner {
     return newline + 1
   }
 
-  /** `MSG subject sid [reply] size` or `HMSG subject sid [reply] headers-size size`, followed by the bytes. */
+  /**
+   * `MSG subject sid [reply] size` or `HMSG subject sid [reply] headers-size size`, followed by the
+   * bytes.
+   */
   private message(chunk: Buffer, at: number, from: number, headers: 0 | 1): number {
     const {tokens} = this
     const {length} = chunk
     let count = 0
     let i = from
+
     while (i < length && chunk[i] !== LF) {
       if (isSeparator(chunk[i]!)) {
         i++
         continue
       }
+
       if (count === MAX_TOKENS) throw notTheProtocol()
       tokens[2 * count] = i
+
       // Most bytes need only the first comparison.
       while (i < length && (chunk[i]! > SPACE || !isSeparator(chunk[i]!))) i++
       tokens[2 * count++ + 1] = i
     }
+
     if (i >= length) return Infinity
 
     const sid = count > 2 ? this.integer(chunk, 1) : -1
@@ -164,16 +185,19 @@ export class Scanner {
       size > MAX_SIZE ||
       headersSize < 0 ||
       headersSize > size
-    )
+    ) {
       throw notTheProtocol()
+    }
 
     const end = i + 1 + size + 2
     if (end > length) return end
     if (chunk[end - 2] !== CR || chunk[end - 1] !== LF) throw notTheProtocol()
+
     if (!this.wanted.has(sid)) {
       this.next.parse(chunk.subarray(at, end))
       return end
     }
+
     const {frame} = this
     frame.chunk = chunk
     frame.sid = sid
@@ -192,12 +216,14 @@ export class Scanner {
     const from = this.tokens[2 * token]!
     const to = this.tokens[2 * token + 1]!
     if (to - from > 15) return -1
+
     let value = 0
     for (let i = from; i < to; i++) {
       const digit = chunk[i]! - 48
       if (digit < 0 || digit > 9) return -1
       value = value * 10 + digit
     }
+
     return value
   }
 }

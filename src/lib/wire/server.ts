@@ -58,7 +58,8 @@ export function hostAndPort(address: string): {host: string; port: number} {
   return {host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80)}
 }
 
-export const requestUrl = (server: Server): string => `${server.scheme}://${formatAddress(server)}${server.path}`
+export const requestUrl = (server: Server): string =>
+  `${server.scheme}://${formatAddress(server)}${server.path}`
 
 /** The URL for output, without login and query, which may contain a token. */
 export const formatUrl = (server: Server): string => requestUrl(server).replace(/[?#].*$/s, '?***')

@@ -5,8 +5,9 @@ import type {Listener} from './receiver.ts'
 import {Scanner} from './scanner.ts'
 
 /**
- * Subscribes without the six objects that nats.js creates per message, which is many times faster. nats.js manages the
- * subscription, but its messages go to the listener, as offsets into the received chunks.
+ * Subscribes without the six objects that nats.js creates per message, which is many times faster.
+ * nats.js manages the subscription, but its messages go to the listener, as offsets into the
+ * received chunks.
  */
 export function tapSubscription(
   nc: NatsConnection,
@@ -57,7 +58,9 @@ export class Tap {
     try {
       this.scanner.parse(chunk)
     } finally {
-      for (const listener of this.listeners.values()) this.attempt(listener, () => listener.chunk?.())
+      for (const listener of this.listeners.values()) {
+        this.attempt(listener, () => listener.chunk?.())
+      }
     }
   }
 
@@ -74,6 +77,7 @@ export class Tap {
       parser.parse(operation)
       return
     }
+
     const checked = name === 'INFO' ? checkedInfo(operation) : operation
     try {
       parser.parse(checked)

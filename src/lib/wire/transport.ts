@@ -4,7 +4,14 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {checkInfo, ServerFault} from './fault.ts'
-import {type ConnectStage, formatAddress, isWebSocket, type Route, requestUrl, type SocksProxy} from './server.ts'
+import {
+  type ConnectStage,
+  formatAddress,
+  isWebSocket,
+  type Route,
+  requestUrl,
+  type SocksProxy,
+} from './server.ts'
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
 const READ_BYTES = 256 * 1024
@@ -32,8 +39,9 @@ export type TransportOwner = {
 }
 
 /**
- * A connection to one server: TCP or a SOCKS5 proxy, optionally TLS, optionally a websocket. Unlike the transport of
- * nats.js, it reports stages, supports proxies and certificates for IP addresses, and does not print errors.
+ * A connection to one server: TCP or a SOCKS5 proxy, optionally TLS, optionally a websocket. Unlike
+ * the transport of nats.js, it reports stages, supports proxies and certificates for IP addresses,
+ * and does not print errors.
  */
 export class Transport implements NatsTransport {
   readonly lang = 'nats.js'
@@ -63,19 +71,25 @@ export class Transport implements NatsTransport {
     this.resolveClosed = resolve
   })
 
-  async connect(address: Parameters<TransportOwner['dial']>[1], options: ConnectionOptions): Promise<void> {
+  async connect(
+    address: Parameters<TransportOwner['dial']>[1],
+    options: ConnectionOptions,
+  ): Promise<void> {
     this.owner = (options as {owner?: TransportOwner}).owner!
     this.route = this.owner.dial(this, address)
+
     const {server, tls, proxy, passed} = this.route
     try {
       if (proxy) await this.openProxy(proxy)
       else await this.open(server.address ?? server.host, server.port)
+
       if (server.scheme === 'wss' || tls.first) await this.encrypt()
       if (isWebSocket(server)) await this.upgrade()
 
       this.stage = 'info'
       const info = checkInfo(await this.readInfo())
       passed?.('info', {info})
+
       if (!this.encrypted && !isWebSocket(server)) {
         if (tls.required && !info.tls_required && !info.tls_available) throw new NoTlsOffered()
         if (tls.required || info.tls_required) {
@@ -83,9 +97,10 @@ export class Transport implements NatsTransport {
           this.listen()
         }
       }
+
       this.stage = 'login'
-      // A full server sends INFO and -ERR, and hangs up. CONNECT and PING are sent in one write: a second write would
-      // fail and end the socket before the -ERR is read.
+      // A full server sends INFO and -ERR, and hangs up. CONNECT and PING are sent in one write: a
+      // second write would fail and end the socket before the -ERR is read.
       const stream = this.stream!
       stream.cork()
       setImmediate(() => stream.uncork())
@@ -143,17 +158,27 @@ export class Transport implements NatsTransport {
     const {timeout, passed, proxy, server} = this.route
     const attemptTimeout = Math.max(250, Math.ceil(timeout / 3))
     const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: attemptTimeout}
+
     // The libraries for proxies and websockets read from the socket themselves.
-    const socket = connectTcp(proxy || isWebSocket(server) ? options : {...options, onread: this.reusedBuffer()})
+    const socket = connectTcp(
+      proxy || isWebSocket(server) ? options : {...options, onread: this.reusedBuffer()},
+    )
+
     if (this.stage === 'resolve') {
       if (isIP(host)) this.stage = 'connect'
       else this.noteAddresses(socket)
     }
+
     await this.use(socket, 'connect')
-    if (this.stage === 'connect') passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})
+    if (this.stage === 'connect') {
+      passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})
+    }
   }
 
-  /** Makes the socket read into one buffer. Allocating one for each read takes longer than the read itself. */
+  /**
+   * Makes the socket read into one buffer. Allocating one for each read takes longer than the read
+   * itself.
+   */
   private reusedBuffer(): OnReadOpts {
     return {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
@@ -170,7 +195,9 @@ export class Transport implements NatsTransport {
     socket.on('lookup', (error, address) => {
       if (error) return
       // All addresses are reported in the same turn of the event loop.
-      if (addresses.push(address) === 1) queueMicrotask(() => this.route.passed?.('resolve', {addresses}))
+      if (addresses.push(address) === 1) {
+        queueMicrotask(() => this.route.passed?.('resolve', {addresses}))
+      }
       this.stage = 'connect'
     })
   }
@@ -180,6 +207,7 @@ export class Transport implements NatsTransport {
     const {host, port, user, password} = proxy
     this.stage = 'proxy'
     await this.open(host, port)
+
     const {default: socks} = await import('socks')
     await socks.SocksClient.createConnection({
       command: 'connect',
@@ -195,6 +223,7 @@ export class Transport implements NatsTransport {
     const {certified, tls, passed} = this.route
     this.stage = 'tls'
     const servername = isIP(certified) ? undefined : certified
+
     // Load this only if necessary: it takes a tenth of the start of `nats pub`.
     const {connect: connectTls} = await import('node:tls')
     const options = {...tls.options(), requestOCSP: true}
@@ -204,7 +233,10 @@ export class Transport implements NatsTransport {
     })
     this.encrypted = true
     await this.use(socket, 'secureConnect')
-    passed?.('tls', {certificate: socket.getPeerCertificate(), tls: socket.getProtocol() ?? undefined})
+    passed?.('tls', {
+      certificate: socket.getPeerCertificate(),
+      tls: socket.getProtocol() ?? undefined,
+    })
   }
 
   private async upgrade(): Promise<void> {
@@ -212,6 +244,7 @@ export class Transport implements NatsTransport {
     const {createWebSocketStream, WebSocket} = await import('ws')
     const url = requestUrl(this.route.server).replace(/^wss/, 'ws')
     const web = new WebSocket(url, {createConnection: () => this.socket!})
+
     // Create the stream within the event, so that no message is lost.
     web.once('open', () => {
       this.stream = createWebSocketStream(web)
@@ -233,8 +266,10 @@ export class Transport implements NatsTransport {
       this.onEarly = (early) => {
         const end = early.indexOf('\r\n')
         if (end < 0 && early.length <= MAX_INFO_BYTES) return
+
         this.onEarly = undefined
         if (end < 0) return reject(new ServerFault('its INFO does not end'))
+
         const [, json = ''] = early.toString('utf8', 0, end).match(/^INFO\s+(.*)$/is) ?? []
         try {
           resolve(JSON.parse(json))
@@ -254,6 +289,7 @@ export class Transport implements NatsTransport {
       failure = error
     })
     stream.once('end', () => stream.destroy())
+
     // The socket below TLS has these listeners, too, but only the current stream counts.
     stream.once('close', () => stream === this.stream && this.finish(failure))
   }
@@ -266,6 +302,7 @@ export class Transport implements NatsTransport {
 
   private read(chunk: Buffer): void {
     if (this.isClosed || this.isBroken) return
+
     this.received += chunk.length
     try {
       this.owner.read(chunk)
@@ -277,11 +314,13 @@ export class Transport implements NatsTransport {
 
   private finish(error?: Error): void {
     if (this.isClosed) return
+
     this.isClosed = true
     this.closeError = error
     this.disconnect()
     this.fail(error)
     if (this.stage !== 'login') return
+
     this.owner.closed(error)
     this.resolveClosed(error)
   }

@@ -13,6 +13,7 @@ async function serverWithStreams(version: 'newest' | '2.10' = 'newest') {
     await client.createStream(name)
     await client.storeNumbers(`${subject}.x`, 100)
   }
+
   await client.createStream('MEM', {storage: 'memory'})
   return {...client, nats: server.nats}
 }
@@ -20,16 +21,31 @@ async function serverWithStreams(version: 'newest' | '2.10' = 'newest') {
 test('account backup reports streams that an old server cannot back up as warnings, or failures with -w', async () => {
   const {nats} = await serverWithStreams('2.10')
   const target = join(temporaryFolder(), 'account')
-  const {stdout, code} = await nats(['account', 'backup', target, '--force', '--no-consumers', '--check'])
+  const {stdout, code} = await nats([
+    'account',
+    'backup',
+    target,
+    '--force',
+    '--no-consumers',
+    '--check',
+  ])
   expect(code).toBe(0)
-  expect(stdout).toMatch(/Backup Warnings:\n {2}MEM: this server cannot back up streams with memory storage\n$/)
+  expect(stdout).toMatch(
+    /Backup Warnings:\n {2}MEM: this server cannot back up streams with memory storage\n$/,
+  )
   expect(readdirSync(target).sort()).toEqual(['A', 'B', 'KV_bucket'])
 
   const strict = await nats(['account', 'backup', target, '--force', '-w', '--json'])
-  expect(strict).toMatchObject({code: 9, stderr: expect.stringContaining('the backup failed for 1 of 4 streams')})
+  expect(strict).toMatchObject({
+    code: 9,
+    stderr: expect.stringContaining('the backup failed for 1 of 4 streams'),
+  })
+
   const {streams, failed, warnings} = JSON.parse(strict.stdout)
   expect(streams.map(({stream}: {stream: string}) => stream)).toEqual(['A', 'B', 'KV_bucket'])
-  expect(failed).toEqual([{stream: 'MEM', reason: 'this server cannot back up streams with memory storage'}])
+  expect(failed).toEqual([
+    {stream: 'MEM', reason: 'this server cannot back up streams with memory storage'},
+  ])
   expect(warnings).toEqual([])
 })
 
@@ -47,10 +63,24 @@ test('account backup reports streams that cannot be reached, even if there are n
   const server = await startServer()
   const {nc} = await connectTo(server.url)
   const answer = {total: 1, offset: 0, limit: 256, streams: [], missing: ['AWAY']}
-  nc.subscribe('$JS.API.STREAM.LIST', {callback: (_, request) => void request.respond(JSON.stringify(answer))})
+  nc.subscribe('$JS.API.STREAM.LIST', {
+    callback: (_, request) => void request.respond(JSON.stringify(answer)),
+  })
   await nc.flush()
+
   const target = join(temporaryFolder(), 'account')
-  const {stdout, stderr, code} = await server.nats(['account', 'backup', target, '--force', '--json'])
-  expect({stderr, code}).toEqual({stderr: 'nats: error: the backup failed for 1 of 1 streams\n', code: 1})
-  expect(JSON.parse(stdout).failed).toEqual([{stream: 'AWAY', reason: expect.stringContaining('cannot be reached')}])
+  const {stdout, stderr, code} = await server.nats([
+    'account',
+    'backup',
+    target,
+    '--force',
+    '--json',
+  ])
+  expect({stderr, code}).toEqual({
+    stderr: 'nats: error: the backup failed for 1 of 1 streams\n',
+    code: 1,
+  })
+  expect(JSON.parse(stdout).failed).toEqual([
+    {stream: 'AWAY', reason: expect.stringContaining('cannot be reached')},
+  ])
 })

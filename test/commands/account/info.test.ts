@@ -25,9 +25,12 @@ const {nats} = await startServer({config, jetstream: true})
 test('account info shows limits, and warns if they are almost reached', async () => {
   const login = '--user lim --password p'
   for (const name of ['A', 'B', 'C']) {
-    const created = await nats(`stream add ${name} --subjects ${name} --max-bytes 1MB --defaults ${login}`)
+    const created = await nats(
+      `stream add ${name} --subjects ${name} --max-bytes 1MB --defaults ${login}`,
+    )
     expect(created.code).toBe(0)
   }
+
   const {stdout, stderr} = await nats(`account info ${login}`)
   for (const line of [
     'Stream Requires Max Bytes Set: true',
@@ -36,10 +39,16 @@ test('account info shows limits, and warns if they are almost reached', async ()
     'Storage: 0 B of 20 MiB (3.0 MiB reserved)',
     'Streams: 3 of 3',
     'Consumers: Maximum 4 per stream',
-  ])
+  ]) {
     expect(stdout).toContain(`${line}\n`)
+  }
+
   expect(stderr).toMatch(/^\d\d:\d\d:\d\d WARNING: streams: 3 of 3 are used or reserved\n$/)
-  expect((await nats.json(`account nfo ${login}`)).jetstream).toMatchObject({streams: 3, limits: {max_streams: 3}})
+  expect((await nats.json(`account nfo ${login}`)).jetstream).toMatchObject({
+    streams: 3,
+    limits: {max_streams: 3},
+  })
+
   await nats.fails(
     `stream add D --subjects D --max-bytes 1MB --defaults ${login}`,
     1,
@@ -50,9 +59,16 @@ test('account info shows limits, and warns if they are almost reached', async ()
 test('account info reports that JetStream is disabled, with exit code 0', async () => {
   const {stdout, code} = await nats('a info --user nojs --password p')
   expect(code).toBe(0)
-  expect(stdout).toContain('\n\n    Could not obtain account information: JetStream not enabled for account (10039)\n')
+  expect(stdout).toContain(
+    '\n\n    Could not obtain account information: JetStream not enabled for account (10039)\n',
+  )
+
   const system = await nats.json('account info --user sys --password p')
-  expect(system).toMatchObject({account: '$SYS ($SYS)', system_account: true, jetstream: {error: expect.any(String)}})
+  expect(system).toMatchObject({
+    account: '$SYS ($SYS)',
+    system_account: true,
+    jetstream: {error: expect.any(String)},
+  })
 })
 
 test('account info shows the permissions of the user', async () => {
@@ -77,9 +93,13 @@ Connection Permissions:
  Maximum Messages: 2
  Maximum Time: 1m0s
 `)
+
   expect((await nats.json('account info --user strict --password p')).permissions).toMatchObject({
     // Servers return them in any order.
-    publish: {allow: expect.arrayContaining(['orders.>', '$SYS.REQ.USER.INFO']), deny: ['orders.eu']},
+    publish: {
+      allow: expect.arrayContaining(['orders.>', '$SYS.REQ.USER.INFO']),
+      deny: ['orders.eu'],
+    },
   })
 })
 

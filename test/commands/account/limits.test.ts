@@ -13,20 +13,26 @@ test('commands report the limits of an account', async () => {
   expect((await nats('stream add FULL --subjects full.> --defaults')).code).toBe(0)
   expect(await nats('stream add MORE --subjects more --defaults')).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('nats: error: could not create Stream: maximum number of streams reached (10027)'),
+    stderr: expect.stringContaining(
+      'nats: error: could not create Stream: maximum number of streams reached (10027)',
+    ),
   })
 
   expect((await nats('consumer add FULL ONE --pull --defaults')).code).toBe(0)
   expect(await nats('consumer add FULL TWO --pull --defaults')).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('nats: error: Consumer creation failed: maximum consumers limit reached (10026)'),
+    stderr: expect.stringContaining(
+      'nats: error: Consumer creation failed: maximum consumers limit reached (10026)',
+    ),
   })
 
   const lines = `${'x'.repeat(30_000)}\n`.repeat(5)
   const published = await nats('pub -J full.a --send-on newline', {stdin: lines})
   expect(published.code).toBe(9)
   expect(published.stderr).toContain('Stored 3 messages')
-  expect(published.stderr).toContain('nats: error: line 4: resource limits exceeded for account (10002)')
+  expect(published.stderr).toContain(
+    'nats: error: line 4: resource limits exceeded for account (10002)',
+  )
   const state = (await nats.json('stream info FULL')).state
   expect(state.messages).toBe(3)
 

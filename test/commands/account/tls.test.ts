@@ -4,7 +4,12 @@ import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {beforeAll, expect, test} from 'vitest'
 import {readStaple} from '../../../src/lib/account/certificates.ts'
-import {type Authority, type Certificate, certificateAuthority, tlsConfig} from '../../support/fixtures/certs.ts'
+import {
+  type Authority,
+  type Certificate,
+  certificateAuthority,
+  tlsConfig,
+} from '../../support/fixtures/certs.ts'
 import {atEnd} from '../../support/lifetime.ts'
 import {type Nats, nats} from '../../support/run/cli.ts'
 import {startServer} from '../../support/servers/server.ts'
@@ -16,14 +21,21 @@ let secure: Nats
 beforeAll(async () => {
   authority = await certificateAuthority()
   certificate = await authority.issue('server', {hosts: ['localhost', '127.0.0.1']})
-  // The nats-server requests the status of its certificate from this OCSP responder, and sends it to clients.
+
+  // The nats-server requests the status of its certificate from this OCSP responder, and sends it
+  // to clients.
   const responder = createServer((_, response) => {
-    response.setHeader('content-type', 'application/ocsp-response').end(authority.vouchFor(certificate))
+    response
+      .setHeader('content-type', 'application/ocsp-response')
+      .end(authority.vouchFor(certificate))
   })
   await new Promise<void>((resolve) => void responder.listen(0, '127.0.0.1', resolve))
   atEnd(() => void responder.close())
+
   const ocsp = `ocsp { mode: always, url: "http://127.0.0.1:${(responder.address() as AddressInfo).port}" }`
-  const {url} = await startServer({config: `${ocsp}\n${tlsConfig(certificate, {ca: authority.ca})}`})
+  const {url} = await startServer({
+    config: `${ocsp}\n${tlsConfig(certificate, {ca: authority.ca})}`,
+  })
   secure = nats.on(() => url.replace('nats:', 'tls:'))
 })
 
@@ -34,17 +46,23 @@ test('account tls prints the certificates as PEM with comments', async () => {
     /^# TLS Verified Chains count: 1\n\n# chain: 1\n# chain=1 cert=1 isCA=false Subject="CN=server"\n/,
   )
   expect(stdout).toMatch(/\n# {3}Expiration: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d \+0000 UTC\n/)
-  expect(stdout).toContain('#   SAN: DNS Names: [localhost]\n#   SAN: IP Addresses: [127.0.0.1]\n#   Serial: ')
+  expect(stdout).toContain(
+    '#   SAN: DNS Names: [localhost]\n#   SAN: IP Addresses: [127.0.0.1]\n#   Serial: ',
+  )
   expect(stdout).toMatch(/\n# {3}Signed-with: ECDSA-SHA256\n-----BEGIN/)
   expect(stdout).toMatch(/\n# chain=1 cert=2 isCA=true Subject="CN=Test CA"\n/)
+
   const pem = stdout.match(/-----BEGIN.*?END CERTIFICATE-----/gs)!
   expect(pem.map((text) => new X509Certificate(text).subject)).toEqual(['CN=server', 'CN=Test CA'])
 })
 
 test('account tls --ocsp prints the status of the certificate, or refuses if the runtime cannot request it', async () => {
   const {stdout, stderr, code} = await secure(['account', 'tls', '--tlsca', authority.ca, '--ocsp'])
-  if (stderr.includes('this executable cannot request')) expect({stdout, code}).toEqual({stdout: '', code: 2})
-  else expect(stdout).toMatch(/\n# OCSP: good\n$/)
+  if (stderr.includes('this executable cannot request')) {
+    expect({stdout, code}).toEqual({stdout: '', code: 2})
+  } else {
+    expect(stdout).toMatch(/\n# OCSP: good\n$/)
+  }
 })
 
 test('account tls fails if a certificate expires soon', async () => {

@@ -21,7 +21,8 @@ const archive = join(folder, 'a.zip')
 
 /** Checks that do not pass with the unmodified archive, and their outcomes. */
 const PROBLEMS: {[code: string]: string} = {
-  JETSTREAM_003: 'WARN WORK in account APP: 10 of 10 (100%) messages; new messages are refused at the limit',
+  JETSTREAM_003:
+    'WARN WORK in account APP: 10 of 10 (100%) messages; new messages are refused at the limit',
   JETSTREAM_004: 'FAIL ORDERS in account APP: 10 messages',
   JETSTREAM_005: 'FAIL NEW of ORDERS in account APP: Unprocessed Messages: 10',
   SERVER_008: 'SKIP the archive has no certificates',
@@ -35,11 +36,18 @@ beforeAll(async () => {
   await app.createStream('WORK', {num_replicas: 1, max_msgs: 10, discard: 'new'})
   await app.createStream('RING', {num_replicas: 1, max_msgs: 10})
   for (const subject of ['orders.new', 'work.new', 'ring.new']) await app.storeNumbers(subject, 10)
+
   await app.api('CONSUMER.DURABLE.CREATE.ORDERS.NEW', {
     stream_name: 'ORDERS',
-    config: {durable_name: 'NEW', ack_policy: 'explicit', metadata: {'io.nats.monitor.unprocessed-critical': '5'}},
+    config: {
+      durable_name: 'NEW',
+      ack_policy: 'explicit',
+      metadata: {'io.nats.monitor.unprocessed-critical': '5'},
+    },
   })
-  await until(async () => (await system.nats('server doctor --skip full --skip thresholds')).code === 0)
+  await until(
+    async () => (await system.nats('server doctor --skip full --skip thresholds')).code === 0,
+  )
   await system.nats.json(['audit', 'gather', '--no-server-profiles', '--output', archive])
 })
 
@@ -56,6 +64,7 @@ async function outcomes(change: Change = () => {}): Promise<{[code: string]: str
         read(answer)
       }),
   }
+
   const {checks} = analyze(await readFacts(changed, answers.metadata), answers.metadata, [], 1)
   const lines = checks.map(({check, outcome_string: outcome, examples}) => {
     return [check.code, [outcome, ...(examples.examples ?? [])].join(' ')]
@@ -63,7 +72,8 @@ async function outcomes(change: Change = () => {}): Promise<{[code: string]: str
   return Object.fromEntries(lines)
 }
 
-const expectedOutcomes = () => Object.fromEntries(CHECKS.map(({code}) => [code, PROBLEMS[code] ?? 'PASS']))
+const expectedOutcomes = () =>
+  Object.fromEntries(CHECKS.map(({code}) => [code, PROBLEMS[code] ?? 'PASS']))
 
 test('reports the known problems of the archive, and no others', async () => {
   expect(await outcomes()).toEqual(expectedOutcomes())
@@ -83,9 +93,21 @@ const stream = (name: string, change: Change) =>
   })
 
 const CHANGES: [code: string, found: string, change: Change][] = [
-  ['CLUSTER_001', 'WARN N1: 9.3 GiB, the average of cluster C1 is', on('N1', 'mem', (data) => (data.mem = 1e10))],
-  ['CLUSTER_002', 'FAIL N1: C9', on('N1', 'gateway', (data) => (data.gateway.gateways = [{name: 'C9'}]))],
-  ['CLUSTER_003', 'WARN N1: 1,001 HA assets', on('N1', 'mem', (data) => (data.jetstream.stats.ha_assets = 1001))],
+  [
+    'CLUSTER_001',
+    'WARN N1: 9.3 GiB, the average of cluster C1 is',
+    on('N1', 'mem', (data) => (data.mem = 1e10)),
+  ],
+  [
+    'CLUSTER_002',
+    'FAIL N1: C9',
+    on('N1', 'gateway', (data) => (data.gateway.gateways = [{name: 'C9'}])),
+  ],
+  [
+    'CLUSTER_003',
+    'WARN N1: 1,001 HA assets',
+    on('N1', 'mem', (data) => (data.jetstream.stats.ha_assets = 1001)),
+  ],
   ['CLUSTER_004', 'FAIL Cluster "C 1"', (_, server) => (server.cluster = 'C 1')],
   [
     'JETSTREAM_001',
@@ -96,11 +118,18 @@ const CHANGES: [code: string, found: string, change: Change][] = [
     'JETSTREAM_002',
     'WARN ORDERS in account APP: 1,000,001 subjects',
     (data, server) => {
-      for (const detail of data.account_details?.[0].stream_detail ?? [])
-        if (detail.name === 'ORDERS' && detail.cluster.leader === server.name) detail.state.num_subjects = 1_000_001
+      for (const detail of data.account_details?.[0].stream_detail ?? []) {
+        if (detail.name === 'ORDERS' && detail.cluster.leader === server.name) {
+          detail.state.num_subjects = 1_000_001
+        }
+      }
     },
   ],
-  ['LEAF_001', 'FAIL Leafnode "a b", connected to N1', on('N1', 'leafs', (data) => (data.leafs = [{name: 'a b'}]))],
+  [
+    'LEAF_001',
+    'FAIL Leafnode "a b", connected to N1',
+    on('N1', 'leafs', (data) => (data.leafs = [{name: 'a b'}])),
+  ],
   [
     'META_001',
     'FAIL N',
@@ -118,7 +147,9 @@ const CHANGES: [code: string, found: string, change: Change][] = [
   [
     'SERVER_001',
     'FAIL N2: 503 - unavailable: no',
-    on('N2', 'status', (data) => Object.assign(data, {status: 'unavailable', status_code: 503, error: 'no'})),
+    on('N2', 'status', (data) =>
+      Object.assign(data, {status: 'unavailable', status_code: 503, error: 'no'}),
+    ),
   ],
   [
     'SERVER_002',
@@ -167,13 +198,24 @@ test('ACCOUNTS_001: limits of an account that has a JWT', async () => {
   const auth = operatorAuth({conn: 2, subs: 3})
   const {nats: program, url} = await startServer({config: auth.config, jetstream: true})
   const authenticator = credsAuthenticator(Buffer.from(auth.user().creds))
+
   for (const subjects of [['a'], ['a', 'b', 'c']]) {
     const client = await connectTo(url, {authenticator})
     for (const subject of subjects) await client.listen(subject)
   }
+
   const path = join(folder, 'operator.zip')
   const creds = await secretFile('sys.creds', auth.systemUser().creds)
-  await program.json(['audit', 'gather', '--no-server-profiles', '--creds', creds, '--output', path])
+  await program.json([
+    'audit',
+    'gather',
+    '--no-server-profiles',
+    '--creds',
+    creds,
+    '--output',
+    path,
+  ])
+
   const {stdout, code} = await nats(['audit', 'analyze', path])
   expect(code).toBe(0)
   expect(stdout).toMatch(
@@ -189,6 +231,7 @@ describe('the report', () => {
     expect(stdout).toMatch(
       /^NATS Audit Report "\S+a.zip" captured at 20[\d-]+ [\d:]+\n\n\[PASS\] \[ACCOUNTS_001\] Account usage/,
     )
+
     expect(stdout).toContain(`
 [FAIL] [JETSTREAM_004] Stream health using the 'nats server check stream' metadata
  - ORDERS in account APP: 10 messages
@@ -212,13 +255,22 @@ describe('the report', () => {
       '0',
       '--json',
     ]
+
     const {stdout, code} = await nats(line)
     expect(code).toBe(10)
     const {skipped_checks, skipped_suites, checks, outcomes} = JSON.parse(stdout)
     expect(outcomes).toEqual({FAIL: 1, PASS: 10, SKIP: 9, WARN: 1})
-    expect({skipped_checks, skipped_suites}).toEqual({skipped_checks: ['JETSTREAM_004'], skipped_suites: ['server']})
+    expect({skipped_checks, skipped_suites}).toEqual({
+      skipped_checks: ['JETSTREAM_004'],
+      skipped_suites: ['server'],
+    })
     expect(checks.filter(({outcome}: {outcome: number}) => outcome === 3)).toHaveLength(9)
-    expect(checks[9]).toMatchObject({check: {code: 'JETSTREAM_005'}, outcome_string: 'FAIL', examples: {more: 1}})
+
+    expect(checks[9]).toMatchObject({
+      check: {code: 'JETSTREAM_005'},
+      outcome_string: 'FAIL',
+      examples: {more: 1},
+    })
   })
 
   test('can be saved and loaded', async () => {
@@ -227,9 +279,13 @@ describe('the report', () => {
     const first = await save()
     expect((await save()).stderr).toContain('--force')
     expect((await save(['--force'])).code).toBe(10)
+
     const loaded = await nats('audit analyze --load report.json', {cwd: folder})
     expect(loaded.code).toBe(10)
-    expect(JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')).outcomes).toMatchObject({FAIL: 2, WARN: 1})
+    expect(JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')).outcomes).toMatchObject({
+      FAIL: 2,
+      WARN: 1,
+    })
     expect(loaded.stdout.split('\n').slice(1)).toEqual(first.stdout.split('\n').slice(1))
   })
 
@@ -241,19 +297,44 @@ describe('the report', () => {
       name: 'Server Health',
       description: 'All known nodes are healthy',
     }
-    const result = {check, outcome: 1, outcome_string: 'WARN', examples: {examples: ['N2: 503 - unavailable']}}
-    const metadata = {capture_timestamp: '2026-11-25T09:24:18.8Z', connect_url: 'nats://127.0.0.1:18231'}
-    const report = {type: 'io.nats.audit.v1.analysis', metadata, skipped_checks: null, checks: [result]}
+
+    const result = {
+      check,
+      outcome: 1,
+      outcome_string: 'WARN',
+      examples: {examples: ['N2: 503 - unavailable']},
+    }
+
+    const metadata = {
+      capture_timestamp: '2026-11-25T09:24:18.8Z',
+      connect_url: 'nats://127.0.0.1:18231',
+    }
+
+    const report = {
+      type: 'io.nats.audit.v1.analysis',
+      metadata,
+      skipped_checks: null,
+      checks: [result],
+    }
     writeFileSync(path, JSON.stringify(report))
+
     const {stdout, code} = await nats(['audit', 'analyze', '--load', path])
     expect(code).toBe(0)
-    expect(stdout).toContain('\n[WARN] [SERVER_001] All known nodes are healthy\n - N2: 503 - unavailable\n\nReport')
+    expect(stdout).toContain(
+      '\n[WARN] [SERVER_001] All known nodes are healthy\n - N2: 503 - unavailable\n\nReport',
+    )
     writeFileSync(path, '{}')
-    await nats.fails(['audit', 'analyze', '--load', path], 1, 'is no report that `nats audit analyze --save` wrote')
+
+    await nats.fails(
+      ['audit', 'analyze', '--load', path],
+      1,
+      'is no report that `nats audit analyze --save` wrote',
+    )
   })
 
   test('is Markdown, with escaped names', async () => {
-    const answer = (data: object) => JSON.stringify({server: {name: 'N|1', id: 'N1', cluster: '<b>C 1</b>'}, data})
+    const answer = (data: object) =>
+      JSON.stringify({server: {name: 'N|1', id: 'N1', cluster: '<b>C 1</b>'}, data})
     const path = await writeArchive({
       'clusters/C/N/variables/0001.json': answer({auth_required: true}),
       'misc/audit_gather_metadata.json': '{"connect_url":"nats://a"}',
@@ -269,7 +350,12 @@ describe('the report', () => {
 
 test('reports a truncated, empty or missing archive', async () => {
   const path = await writeArchive({'misc/manifest.json': '{}'})
-  await nats.fails(['audit', 'analyze', path], 9, 'the archive is incomplete: the collection was interrupted')
+  await nats.fails(
+    ['audit', 'analyze', path],
+    9,
+    'the archive is incomplete: the collection was interrupted',
+  )
+
   const cut = join(folder, 'cut.zip')
   writeFileSync(cut, readFileSync(archive).subarray(0, 5000))
   await nats.fails(['audit', 'analyze', cut], 1, 'cannot read the archive')
@@ -279,8 +365,11 @@ test('reports a truncated, empty or missing archive', async () => {
 
 test('audit checks lists the checks with their thresholds', async () => {
   const {stdout} = await nats('audit checks')
-  expect(stdout).toContain('│ cluster   │ CLUSTER_003   │ Number of HA assets is below a given threshold ')
+  expect(stdout).toContain(
+    '│ cluster   │ CLUSTER_003   │ Number of HA assets is below a given threshold ',
+  )
   expect(stdout).toContain('│ tls_expire_critical (7), tls_expire_warning (30) │')
+
   const checks = await nats.json('audit checks')
   expect(checks).toHaveLength(21)
   expect(checks[0].configuration.connections).toMatchObject({

@@ -25,6 +25,7 @@ beforeAll(async () => {
     config: {durable_name: 'HIDDENC', ack_policy: 'explicit'},
   })
   await until(async () => (await system.nats('server doctor')).code === 0)
+
   const {stdout, stderr, code} = await system.nats(['audit', 'gather', '--output', archive])
   expect({stderr, code}).toEqual({
     stderr: expect.stringMatching(/^\S+ Collecting diagnostics from 3 servers\n$/),
@@ -35,8 +36,12 @@ beforeAll(async () => {
 
 /** Reads the files of an archive, by their paths below `capture/`, and decompresses profiles. */
 async function contents(path: string): Promise<Map<string, string>> {
-  const zip = await promisify<string, yauzl.Options, ZipFile>(yauzl.open)(path, {lazyEntries: true, autoClose: false})
+  const zip = await promisify<string, yauzl.Options, ZipFile>(yauzl.open)(path, {
+    lazyEntries: true,
+    autoClose: false,
+  })
   const entries: Entry[] = []
+
   await new Promise((resolve) => {
     zip.on('end', resolve).on('entry', (entry: Entry) => {
       entries.push(entry)
@@ -44,20 +49,46 @@ async function contents(path: string): Promise<Map<string, string>> {
     })
     zip.readEntry()
   })
+
   const files = new Map<string, string>()
   for (const entry of entries) {
-    const bytes = await buffer(await promisify<Entry, NodeJS.ReadableStream>(zip.openReadStream).call(zip, entry))
+    const bytes = await buffer(
+      await promisify<Entry, NodeJS.ReadableStream>(zip.openReadStream).call(zip, entry),
+    )
     const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b
-    files.set(entry.fileName.replace('capture/', ''), (isPacked ? gunzipSync(bytes) : bytes).toString('latin1'))
+    files.set(
+      entry.fileName.replace('capture/', ''),
+      (isPacked ? gunzipSync(bytes) : bytes).toString('latin1'),
+    )
   }
+
   return files
 }
 
 test('an archive has the files of the Go client, with complete answers', async () => {
   const files = await contents(archive)
   const names = [...files.keys()].filter((name) => /N1|misc/.test(name) && !/\$G|SYS/.test(name))
-  const profiles = ['goroutine_1', 'goroutine_2', 'heap', 'allocs', 'mutex', 'threadcreate', 'block', 'cpu']
-  const server = ['variables', 'exp_variables', 'connections', 'routes', 'gateways', 'leafs', 'subs']
+  const profiles = [
+    'goroutine_1',
+    'goroutine_2',
+    'heap',
+    'allocs',
+    'mutex',
+    'threadcreate',
+    'block',
+    'cpu',
+  ]
+
+  const server = [
+    'variables',
+    'exp_variables',
+    'connections',
+    'routes',
+    'gateways',
+    'leafs',
+    'subs',
+  ]
+
   const more = ['jetstream_info', 'accounts', 'health', 'ipqueues', 'raftz']
   const account = ['connections', 'leafs', 'subs', 'info', 'jetstream_info', 'raftz', 'ipqueues']
   expect(names.toSorted()).toEqual(
@@ -66,9 +97,12 @@ test('an archive has the files of the Go client, with complete answers', async (
       ...profiles.map((name) => `profiles/C1/N1__${name}.prof`),
       ...account.map((name) => `accounts/APP/servers/C1__N1/account_${name}/0001.json`),
       'accounts/APP/streams/HIDDEN/replicas/C1__N1/stream_info/0001.json',
-      ...['audit_gather_log.log', 'audit_gather_metadata.json', 'manifest.json'].map((name) => `misc/${name}`),
+      ...['audit_gather_log.log', 'audit_gather_metadata.json', 'manifest.json'].map(
+        (name) => `misc/${name}`,
+      ),
     ].toSorted(),
   )
+
   expect(JSON.parse(files.get('misc/manifest.json')!)).toMatchObject({
     'capture/accounts/APP/servers/C1__N1/account_info/0001.json': [
       {Name: 'account', Value: 'APP'},
@@ -77,7 +111,11 @@ test('an archive has the files of the Go client, with complete answers', async (
       {Name: 'artifact_type', Value: 'account_info'},
     ],
   })
-  const answer = {server: {name: 'N1', time: expect.any(String)}, data: {server_name: 'N1', cluster: {name: 'C1'}}}
+
+  const answer = {
+    server: {name: 'N1', time: expect.any(String)},
+    data: {server_name: 'N1', cluster: {name: 'C1'}},
+  }
   expect(JSON.parse(files.get('clusters/C1/N1/variables/0001.json')!)).toMatchObject(answer)
 })
 
@@ -101,12 +139,14 @@ test('all commands accept --archive, and those with stable output print the same
     'server request profile cpu profiles',
     'server doctor',
   ]
+
   const stable = [
     'server report health',
     'server report downgrade 1 --all',
     'server stream-check',
     'server consumer-check',
   ]
+
   const options = {cwd: folder}
   const read = await system.nats.each(
     [...lines, ...stable].map((line) => `${line} --archive ${archive}`),
@@ -116,6 +156,7 @@ test('all commands accept --archive, and those with stable output print the same
   expect(read[0]!.stdout).toContain('JetStream: true')
   expect(read[1]!.stdout).toContain('System Account: true')
   expect(read[2]!.stdout).toContain('\nN3,C1,,1,1,10,410,')
+
   const live = await system.nats.each(stable)
   expect(read.slice(lines.length).map(({stdout}) => stdout)).toEqual(live.map(({stdout}) => stdout))
 })
@@ -124,11 +165,15 @@ test('--no-details omits the names of accounts, clients, streams and subjects', 
   const path = join(folder, 'plain.zip')
   const result = await system.nats.json(['audit', 'gather', '--no-details', '--output', path])
   expect(result).toMatchObject({archive: path, servers: 3, complete: true, problems: []})
+
   for (const [name, text] of await contents(path)) {
     expect(`${name} ${text}`).not.toMatch(/hidden/i)
     expect(text).not.toMatch(/"(APP|SYS|app|sys)"/)
   }
-  expect([...(await contents(archive)).values()].filter((text) => /hidden/i.test(text)).length).toBeGreaterThan(20)
+
+  expect(
+    [...(await contents(archive)).values()].filter((text) => /hidden/i.test(text)).length,
+  ).toBeGreaterThan(20)
   const {stdout, code} = await system.nats(['audit', 'analyze', path])
   expect(code).toBe(0)
   expect(stdout).toContain(
@@ -141,12 +186,29 @@ test('--no-details omits operators and accounts with JWTs', async () => {
   const server = await startServer({config: auth.config})
   const creds = await secretFile('sys.creds', auth.systemUser().creds)
   const path = join(folder, 'operator.zip')
+
   const gather = (...flags: string[]) =>
-    server.nats(['audit', 'gather', '--no-server-profiles', '--creds', creds, '--output', path, ...flags])
+    server.nats([
+      'audit',
+      'gather',
+      '--no-server-profiles',
+      '--creds',
+      creds,
+      '--output',
+      path,
+      ...flags,
+    ])
+
   const keysAndJwts = /\b[AOU][A-Z2-7]{55}\b|\beyJ/
   expect(await gather('--no-details')).toMatchObject({code: 0})
-  for (const [name, text] of await contents(path)) expect(`${name} ${text}`).not.toMatch(keysAndJwts)
-  expect(await gather()).toMatchObject({stderr: expect.stringContaining(`Replaced the existing file ${path}`), code: 0})
+  for (const [name, text] of await contents(path)) {
+    expect(`${name} ${text}`).not.toMatch(keysAndJwts)
+  }
+
+  expect(await gather()).toMatchObject({
+    stderr: expect.stringContaining(`Replaced the existing file ${path}`),
+    code: 0,
+  })
   expect([...(await contents(path)).values()].join()).toMatch(keysAndJwts)
 })
 
@@ -165,6 +227,7 @@ test('flags exclude parts of the archive', async () => {
     ])
     return [...(await contents(path))].map(([name]) => name)
   }
+
   const plain = await names('--no-account-endpoints --no-consumers')
   expect(plain.some((name) => /profiles|account_/.test(name))).toBe(false)
   expect(plain).toContain('accounts/APP/streams/HIDDEN/replicas/C1__N2/stream_info/0001.json')
@@ -194,8 +257,19 @@ test('an interruption leaves an incomplete archive', async () => {
 test('reports an unwritable file, and a user without the system account', async () => {
   const none = {cwd: temporaryFolder()}
   await system.app.fails('audit gather', 4, 'this command needs a system account user', none)
-  await system.nats.fails('audit gather --output .', 1, 'cannot write ".": it exists and is not a file', none)
-  await system.nats.fails('audit gather --output no/such.zip', 1, 'cannot write "no/such.zip": ENOENT', none)
+  await system.nats.fails(
+    'audit gather --output .',
+    1,
+    'cannot write ".": it exists and is not a file',
+    none,
+  )
+
+  await system.nats.fails(
+    'audit gather --output no/such.zip',
+    1,
+    'cannot write "no/such.zip": ENOENT',
+    none,
+  )
   expect(readdirSync(none.cwd)).toEqual([])
 })
 
@@ -207,9 +281,14 @@ test('supports an old server without a cluster, and an account name with slashes
       system_account: SYS
       accounts { SYS { users: [{user: sys, password: p}] }, "../a" { users: [{user: app, password: p}] } }`,
   })
+
   const sys = nats.on(() => url.replace('://', '://sys:p@'))
   const path = join(folder, 'old.zip')
-  expect(await sys.json(['audit', 'gather', '--output', path])).toMatchObject({servers: 1, complete: true})
+  expect(await sys.json(['audit', 'gather', '--output', path])).toMatchObject({
+    servers: 1,
+    complete: true,
+  })
+
   const files = await contents(path)
   expect(files.get('misc/audit_gather_log.log')).toContain('S1, version 2.9.10, knows no RAFTZ\n')
   expect(files.has('accounts/..%2Fa/servers/unclustered__S1/account_info/0001.json')).toBe(true)
@@ -224,15 +303,27 @@ test('commands report a server that is missing in the archive', async () => {
   await system.servers[2]!.freeze()
   const others = system.nats.on(() => system.url.split(',')[0]!)
   const gathered = await others(['audit', 'gather', '--timeout', '5s', '--json', '--output', path])
-  expect(gathered).toMatchObject({code: 9, stderr: expect.stringContaining('the archive is incomplete')})
-  expect(JSON.parse(gathered.stdout)).toMatchObject({servers: 2, complete: false, problems: [{silent: true}]})
+  expect(gathered).toMatchObject({
+    code: 9,
+    stderr: expect.stringContaining('the archive is incomplete'),
+  })
+
+  expect(JSON.parse(gathered.stdout)).toMatchObject({
+    servers: 2,
+    complete: false,
+    problems: [{silent: true}],
+  })
+
   await others.fails(
     ['server', 'list', '--archive', path],
     9,
     '1 server not included: 1 unknown server did not respond',
   )
+
   const {stdout, code} = await others(['audit', 'analyze', path])
   expect(code).toBe(10)
-  expect(stdout).toContain('[FAIL] [SERVER_001] All known nodes are healthy\n - a server: it did not answer\n')
+  expect(stdout).toContain(
+    '[FAIL] [SERVER_001] All known nodes are healthy\n - a server: it did not answer\n',
+  )
   expect(stdout).toMatch(/\[FAIL\] \[META_001\] .*\n - N3\b.*\n\n/)
 })

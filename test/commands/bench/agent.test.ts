@@ -20,7 +20,9 @@ const LONG_TIMEOUT = '--timeout 60s'
 
 /** Starts agents with these names, and waits until they are ready. */
 async function startAgents(names: string[], words = ''): Promise<Running[]> {
-  const agents = names.map((name) => nats.start(`bench agent --name ${name} ${words}`, {timeout: 300_000}))
+  const agents = names.map((name) =>
+    nats.start(`bench agent --name ${name} ${words}`, {timeout: 300_000}),
+  )
   await Promise.all(agents.map((agent) => agent.waitFor('stderr', /is ready for/)))
   return agents
 }
@@ -82,6 +84,7 @@ describe('two agents', () => {
     ])
     expect(pub.incomplete).toBeUndefined()
     expect(pub.environment.threads).toBe(0)
+
     expect(pub.agents).toEqual([
       {
         host: 'a1',
@@ -94,9 +97,17 @@ describe('two agents', () => {
       expect.objectContaining({host: 'a2', clients: [2]}),
     ])
 
-    const pubsub = await bench('pubsub agents.both --msgs 1001 --clients 2 --subscribers 2 --agents a1,a2')
+    const pubsub = await bench(
+      'pubsub agents.both --msgs 1001 --clients 2 --subscribers 2 --agents a1,a2',
+    )
     const [run] = pubsub.runs
-    expect(run).toMatchObject({messages: 2002, lost: 0, duplicates: 0, publishers: {messages: 1001}})
+
+    expect(run).toMatchObject({
+      messages: 2002,
+      lost: 0,
+      duplicates: 0,
+      publishers: {messages: 1001},
+    })
     expect(run!.latency!.count).toBe(2002)
     expect(decodeHistogram(run!.latency!.histogram).totalCount).toBe(2002)
     expect(new Set(byAgent(pubsub).map(({agent, role}) => `${agent} ${role}`)).size).toBe(4)
@@ -104,7 +115,9 @@ describe('two agents', () => {
     const {nc} = await connectTo(url)
     nc.subscribe('agents.service', {callback: (_error, message) => void message.respond('')})
     await nc.flush()
-    const requests = await bench('service request agents.service --msgs 101 --clients 2 --warmup 200ms --agents a1,a2')
+    const requests = await bench(
+      'service request agents.service --msgs 101 --clients 2 --warmup 200ms --agents a1,a2',
+    )
     expect(requests.runs[0]).toMatchObject({messages: 101, latency: {of: 'request', count: 101}})
   })
 
@@ -127,10 +140,14 @@ describe('two agents', () => {
     const client = await connectTo(url)
     await client.createStream('FEW')
     await client.storeNumbers('few.x', 2)
+
     const words = `bench js get sync --stream FEW --msgs 10 --clients 5 --json ${LONG_TIMEOUT}`
     for (const where of ['', '--agents a1,a2']) {
       const {stdout, stderr, code} = await nats(`${words} ${where}`)
-      expect({code, stderr}).toEqual({code: 9, stderr: expect.stringContaining('only 2 messages in stream FEW')})
+      expect({code, stderr}).toEqual({
+        code: 9,
+        stderr: expect.stringContaining('only 2 messages in stream FEW'),
+      })
       expect(JSON.parse(stdout).runs[0]).toMatchObject({messages: 2, errors: 0})
     }
   })
@@ -141,7 +158,9 @@ describe('two agents', () => {
     writeFileSync(file, payload)
     const {listen} = await connectTo(url)
     const inbox = await listen('agents.payload')
-    const {runs} = await bench(`pub agents.payload --msgs 4 --clients 2 --agents 2 --payload ${file}`)
+    const {runs} = await bench(
+      `pub agents.payload --msgs 4 --clients 2 --agents 2 --payload ${file}`,
+    )
     expect(runs[0]).toMatchObject({messages: 4, bytes: 4_000_000})
     for (const message of await inbox.until(4)) expect(payload.equals(message.data)).toBe(true)
   })
@@ -152,8 +171,19 @@ describe('two agents', () => {
       '{name: other, kind: pub, subject: agents.p2, msgs: 200, clients: 3, repeat: 2}',
     ]
     const plan = `{stages: [{name: both, jobs: [${jobs}]}]}`
-    const {stdout, stderr, code} = await nats(['bench', 'run', plan, '--agents', 'a1,a2', '--timeout', '60s', '--json'])
+
+    const {stdout, stderr, code} = await nats([
+      'bench',
+      'run',
+      plan,
+      '--agents',
+      'a1,a2',
+      '--timeout',
+      '60s',
+      '--json',
+    ])
     expect(code, stderr).toBe(0)
+
     const [one, other] = JSON.parse(stdout) as BenchmarkResult[]
     expect(byAgent(one!)).toEqual([{agent: 'a1', role: 'publisher', messages: 100}])
     expect(other!.runs.map(({messages}) => messages)).toEqual([200, 200])
@@ -162,13 +192,30 @@ describe('two agents', () => {
 
   test('are listed if a needed agent is missing, before a stream is created', async () => {
     const many = 'bench js pub sync agents.d --stream DEE --create --clients 2'
-    await nats.fails(`${many} --agents a1,d2 --timeout 1s`, 6, 'agents a1, d2 needed, but found within 1s: a1, a2')
+    await nats.fails(
+      `${many} --agents a1,d2 --timeout 1s`,
+      6,
+      'agents a1, d2 needed, but found within 1s: a1, a2',
+    )
     await nats.fails('stream info DEE', 3, 'stream not found')
-    await nats.fails('bench pub agents.d --agents a1,a2', 2, '--agents: 1 client cannot be distributed over 2 agents')
+
+    await nats.fails(
+      'bench pub agents.d --agents a1,a2',
+      2,
+      '--agents: 1 client cannot be distributed over 2 agents',
+    )
+
     const firstMessages = received('agents.d', 1)
-    const first = nats.start(`bench pub agents.d --rate 10 --duration 1h --agents a1 ${LONG_TIMEOUT}`)
+    const first = nats.start(
+      `bench pub agents.d --rate 10 --duration 1h --agents a1 ${LONG_TIMEOUT}`,
+    )
     await firstMessages
-    await nats.fails('bench pub agents.d --agents a1 --timeout 1s', 6, 'found within 1s: a2; a1 is busy')
+
+    await nats.fails(
+      'bench pub agents.d --agents a1 --timeout 1s',
+      6,
+      'found within 1s: a2; a1 is busy',
+    )
     first.kill('SIGINT')
     expect((await first.done).code).toBe(130)
     await bench('pub agents.d --msgs 10 --agents a1')
@@ -178,27 +225,49 @@ describe('two agents', () => {
 test('the control connection can use another server', async () => {
   const context = await controlContext()
   await startAgents(['c1'], `--control-context ${context}`)
-  const {runs, server} = await bench(`pub agents.measured --msgs 100 --agents 1 --control-context ${context}`)
+  const {runs, server} = await bench(
+    `pub agents.measured --msgs 100 --agents 1 --control-context ${context}`,
+  )
   expect(runs[0]).toMatchObject({messages: 100})
   expect(server.url).toBe(url)
-  await nats.fails('bench pub agents.measured --agents c1 --timeout 500ms', 6, 'found within 500ms: none')
+
+  await nats.fails(
+    'bench pub agents.measured --agents c1 --timeout 500ms',
+    6,
+    'found within 500ms: none',
+  )
 })
 
 describe('the service', () => {
   test('describes itself, and refuses jobs beyond its limits', async () => {
-    const [agent] = await startAgents(['e1'], '--max-clients 2 --max-rate 1000 --subjects bench.> --subjects b')
+    const [agent] = await startAgents(
+      ['e1'],
+      '--max-clients 2 --max-rate 1000 --subjects bench.> --subjects b',
+    )
     const {nc} = await connectTo(url)
     const ask = async (verb: string) => (await nc.request(`$SRV.${verb}.nats-bench-agent`)).json()
+
     const self = {
       name: 'nats-bench-agent',
       id: expect.stringMatching(/^\w{22}$/),
       version: expect.stringMatching(/^\d+\.\d+\.\d+/),
       metadata: {host: 'e1', max_clients: '2', max_rate: '1000', subjects: 'bench.> b'},
     }
-    const endpoint = {name: 'offer', subject: expect.stringMatching(/^_NATS_BENCH\./), queue_group: 'q'}
+
+    const endpoint = {
+      name: 'offer',
+      subject: expect.stringMatching(/^_NATS_BENCH\./),
+      queue_group: 'q',
+    }
     expect(await ask('PING')).toEqual({...self, type: 'io.nats.micro.v1.ping_response'})
+
     const info = await ask('INFO')
-    expect(info).toMatchObject({...self, type: 'io.nats.micro.v1.info_response', endpoints: [endpoint]})
+    expect(info).toMatchObject({
+      ...self,
+      type: 'io.nats.micro.v1.info_response',
+      endpoints: [endpoint],
+    })
+
     expect(await ask('STATS')).toMatchObject({
       ...self,
       type: 'io.nats.micro.v1.stats_response',
@@ -208,8 +277,14 @@ describe('the service', () => {
 
     const refused = (words: string, why: string) =>
       nats.fails(`bench ${words} --agents e1 ${LONG_TIMEOUT}`, 4, `agent e1 refuses: ${why}`)
-    await refused('pub bench.x --clients 3 --rate 10', 'its --max-clients is 2, but 3 are requested')
-    await refused('pub bench.x', 'its --max-rate is 1,000 messages per second, but the benchmark has no --rate')
+    await refused(
+      'pub bench.x --clients 3 --rate 10',
+      'its --max-clients is 2, but 3 are requested',
+    )
+    await refused(
+      'pub bench.x',
+      'its --max-rate is 1,000 messages per second, but the benchmark has no --rate',
+    )
     await refused('sub bench', 'its --subjects bench.>, b do not include bench')
     expect(agent!.stderr().match(/Refused a job from /g)).toHaveLength(3)
     await bench('pub bench.x --rate 1000 --msgs 10 --agents e1')
@@ -222,24 +297,46 @@ describe('the service', () => {
     const plan = createPlan('js ordered', {stream: 'SUBJECTS'})
     await checkStream(plan, {subjects: ['*.read']}, settings)
     await checkStream(plan, {}, settings)
+
     const why = 'its --subjects bench.> do not include other.read'
     await expect(checkStream(plan, {subjects: ['bench.>']}, settings)).rejects.toThrow(why)
     await createStream('COPY', {subjects: undefined, mirror: {name: 'SUBJECTS'}})
     const copy = createPlan('js ordered', {stream: 'COPY'})
-    await expect(checkStream(copy, {subjects: ['*.read']}, settings)).rejects.toThrow('do not include >')
+    await expect(checkStream(copy, {subjects: ['*.read']}, settings)).rejects.toThrow(
+      'do not include >',
+    )
   })
 
   test('rejects invalid offers and control messages, and continues', async () => {
     const [agent] = await startAgents(['g1'])
     const {nc} = await connectTo(url)
-    const info = (await nc.request('$SRV.INFO.nats-bench-agent')).json<{id: string; endpoints: {subject: string}[]}>()
+    const info = (await nc.request('$SRV.INFO.nats-bench-agent')).json<{
+      id: string
+      endpoints: {subject: string}[]
+    }>()
+
     const {subject} = info.endpoints[0]!
     const offer = async (body: string) => {
       const {headers} = await nc.request(subject, body)
       return `${headers?.get('Nats-Service-Error-Code')} ${headers?.get('Nats-Service-Error')}`
     }
-    const job = {kind: 'pub', words: ['--msgs=1', '--', 'g'], plan: createPlan('pub', {subject: 'g', msgs: 1})}
-    const valid = {protocol: 2, version: '9.0.0', job: 'J1', coordinator: 'C', host: 'h', ...job, clients: [0]}
+
+    const job = {
+      kind: 'pub',
+      words: ['--msgs=1', '--', 'g'],
+      plan: createPlan('pub', {subject: 'g', msgs: 1}),
+    }
+
+    const valid = {
+      protocol: 2,
+      version: '9.0.0',
+      job: 'J1',
+      coordinator: 'C',
+      host: 'h',
+      ...job,
+      clients: [0],
+    }
+
     const changed = (change: object) => offer(JSON.stringify({...valid, ...change}))
     expect(await offer('')).toBe('400 the offer is invalid')
     expect(await offer('null')).toBe('400 the offer is invalid')
@@ -249,14 +346,22 @@ describe('the service', () => {
     )
     expect(await changed({job: 'a.>'})).toBe('400 the offer is invalid')
     expect(await changed({kind: '../../x'})).toMatch(/^400 it has nats/)
-    expect(await changed({words: ['--clients=1000000000', '--', 'g']})).toMatch(/^400 --clients: "1000000000" is not/)
+    expect(await changed({words: ['--clients=1000000000', '--', 'g']})).toMatch(
+      /^400 --clients: "1000000000" is not/,
+    )
     expect(await changed({words: ['--exec=rm', '--', 'g']})).toBe("400 unknown flag '--exec'")
-    expect(await changed({words: ['--payload=/etc/hosts', '--', 'g']})).toBe("400 unknown flag '--payload'")
+    expect(await changed({words: ['--payload=/etc/hosts', '--', 'g']})).toBe(
+      "400 unknown flag '--payload'",
+    )
     expect(await changed({words: ['--', 'a b']})).toMatch(/^400 subject "a b" contains white space/)
     expect(await changed({clients: [0, 1]})).toBe('400 the clients do not match the plan')
 
     // Valid offers, followed by invalid control messages.
-    const channel = {to: `_NATS_BENCH.job.J1.${info.id}.agent`, from: `_NATS_BENCH.job.J1.${info.id}.coordinator`}
+    const channel = {
+      to: `_NATS_BENCH.job.J1.${info.id}.agent`,
+      from: `_NATS_BENCH.job.J1.${info.id}.coordinator`,
+    }
+
     for (const invalid of [
       'x',
       '1 last\n{',
@@ -270,6 +375,7 @@ describe('the service', () => {
       nc.publish(channel.to, invalid)
       await until(() => (agent!.stderr().match(/Stopped the job/g)?.length ?? 0) > ended)
     }
+
     await bench('pub g --msgs 10 --agents g1')
     expect(agent!.hasEnded).toBe(false)
   })
@@ -278,17 +384,26 @@ describe('the service', () => {
 test('an agent of another version is not used, and the error names both versions', async () => {
   const {nc} = await connectTo(url)
   const endpoints = [{name: 'offer', data: {host: 'v1', protocol: 1}}]
-  const statistics = JSON.stringify({name: 'nats-bench-agent', id: 'V1', version: '0.1.0', endpoints})
+  const statistics = JSON.stringify({
+    name: 'nats-bench-agent',
+    id: 'V1',
+    version: '0.1.0',
+    endpoints,
+  })
+
   const service = nc.subscribe('$SRV.STATS.nats-bench-agent', {
     callback: (_error, message) => void message.respond(statistics),
   })
   await nc.flush()
+
   const {stderr} = await nats.fails(
     'bench pub agents.v --agents v1 --timeout 500ms',
     6,
     'v1 has nats 0.1.0 (protocol 1)',
   )
-  expect(stderr).toMatch(/, not nats \S+ \(protocol 2\)\n.*install the same version of nats on all machines/)
+  expect(stderr).toMatch(
+    /, not nats \S+ \(protocol 2\)\n.*install the same version of nats on all machines/,
+  )
   service.unsubscribe()
 })
 
@@ -298,9 +413,12 @@ describe('failures', () => {
     const agents = await startAgents(names)
     const killed = async (words: string, subject: string, agent: number, rest: string[]) => {
       const firstMessages = received(subject, 20)
-      const running = nats.start(`bench ${words} --agents ${rest} ${LONG_TIMEOUT} --json`, {timeout: 120_000})
+      const running = nats.start(`bench ${words} --agents ${rest} ${LONG_TIMEOUT} --json`, {
+        timeout: 120_000,
+      })
       await firstMessages
       agents[agent]!.kill('SIGKILL')
+
       const {stdout, stderr, code} = await running.done
       expect({code, stderr}).toEqual({
         code: 9,
@@ -309,8 +427,14 @@ describe('failures', () => {
       return JSON.parse(stdout) as BenchmarkResult
     }
 
-    const pub = await killed('pub agents.kill --msgs 600 --rate 120 --clients 3 --repeat 2', 'agents.kill', 1, names)
+    const pub = await killed(
+      'pub agents.kill --msgs 600 --rate 120 --clients 3 --repeat 2',
+      'agents.kill',
+      1,
+      names,
+    )
     expect(pub.incomplete).toBe(true)
+
     expect(pub.agents!.map(({host, lost}) => [host, lost])).toEqual([
       ['h1', undefined],
       ['h2', 'no heartbeat for 3s'],
@@ -323,7 +447,8 @@ describe('failures', () => {
       ['h3', 200],
     ])
 
-    // Messages from the lost publisher count, but the messages that it never sent do not count as lost.
+    // Messages from the lost publisher count, but the messages that it never sent do not count as
+    // lost.
     const words = 'pubsub agents.kill2 --msgs 500 --rate 100 --clients 2 --subscribers 2'
     const both = await killed(words, 'agents.kill2', 0, ['h1', 'h3'])
     expect(both.agents!.flatMap(({host, lost}) => (lost ? [host] : []))).toEqual(['h1'])
@@ -337,19 +462,24 @@ describe('failures', () => {
     const words = 'bench pub agents.slow --duration 60s --rate 50 --clients 2 --agents l1,l2'
     const running = nats.start(`${words} ${LONG_TIMEOUT} --json`, {timeout: 120_000})
     await firstMessages
+
     const {listen} = await connectTo(url)
     const heartbeats = await listen('_NATS_BENCH.job.*.*.agent')
     agent!.kill('SIGSTOP')
-    // When an agent is silent, the coordinator sends heartbeats as requests, to find out whether it is still connected.
+
+    // When an agent is silent, the coordinator sends heartbeats as requests, to find out whether it
+    // is still connected.
     await until(() => heartbeats.messages.filter(({reply}) => reply).length > 2)
     agent!.kill('SIGCONT')
     await received('agents.slow', 50)
     expect(running.stderr()).not.toContain('was lost')
     agent!.kill('SIGINT')
+
     const {code, stderr} = await agent!.done
     expect({code, stderr}).toEqual({code: 0, stderr: expect.stringMatching(/Agent l1 has left\n$/)})
     await running.waitFor('stderr', /Agent l1 was lost: the agent was stopped/)
     running.kill('SIGINT')
+
     const outcome = await running.done
     expect(outcome.code).toBe(130)
     expect(byAgent(JSON.parse(outcome.stdout))).toEqual([
@@ -365,9 +495,12 @@ describe('failures', () => {
     await firstMessages
     running.kill('SIGKILL')
     await running.done
+
     const {runs} = await bench('pub agents.next --msgs 100 --clients 2 --agents j1,j2')
     expect(runs[0]).toMatchObject({messages: 100})
-    for (const agent of agents) expect(agent.stderr()).toMatch(/Stopped the job from .*: no heartbeat for 3s/)
+    for (const agent of agents) {
+      expect(agent.stderr()).toMatch(/Stopped the job from .*: no heartbeat for 3s/)
+    }
   })
 
   test('an agent that cannot connect gives the reason', async () => {

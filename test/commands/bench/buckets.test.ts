@@ -19,7 +19,13 @@ describe('kv', () => {
     const put = await bench(nats, `kv put ${bucket(name)} ${words}`)
     expect({code: put.code, counts: counts(put.run)}).toEqual({code: 0, counts: each})
     expect(put.run).toMatchObject({messages: total, bytes: 128 * total, errors: 0, retries: 0})
-    expect(put.result.stream).toMatchObject({name: `KV_${name}`, description: 'nats bench bucket', storage: 'memory'})
+
+    expect(put.result.stream).toMatchObject({
+      name: `KV_${name}`,
+      description: 'nats bench bucket',
+      storage: 'memory',
+    })
+
     const keys = (await nats(`kv ls ${name}`)).stdout.trim().split('\n')
     expect(keys.map(Number).sort((a, b) => a - b)).toEqual(Array.from({length: total}, (_, i) => i))
 
@@ -30,8 +36,12 @@ describe('kv', () => {
   })
 
   test('--randomize and --history', async () => {
-    const put = await bench(nats, `kv put ${bucket('RANDOM')} --msgs 400 --randomize 10 --history 5 --clients 2`)
+    const put = await bench(
+      nats,
+      `kv put ${bucket('RANDOM')} --msgs 400 --randomize 10 --history 5 --clients 2`,
+    )
     expect(put.code).toBe(0)
+
     const {config, state} = await client.api('STREAM.INFO.KV_RANDOM')
     expect(config.max_msgs_per_subject).toBe(5)
     expect(state).toMatchObject({messages: 50, num_subjects: 10})
@@ -60,6 +70,7 @@ describe('kv', () => {
     await nats.fails('bench kv put --bucket THERE --msgs 5 --purge', 2, '--force')
     expect((await bench(nats, 'kv put --bucket THERE --msgs 2 --purge --force')).code).toBe(0)
     expect((await client.api('STREAM.INFO.KV_THERE')).state.messages).toBe(2)
+
     // Buckets that a benchmark created are purged without confirmation.
     await bench(nats, `kv put ${bucket('MADE')} --msgs 5`)
     expect((await bench(nats, `kv put ${bucket('MADE')} --msgs 2 --purge`)).code).toBe(0)
@@ -104,20 +115,30 @@ describe('object', () => {
     expect({code: put.code, counts: counts(put.run)}).toEqual({code: 0, counts: each})
     expect(put.run).toMatchObject({messages: total, bytes: size * total, errors: 0, retries: 0})
     expect(put.result.stream).toMatchObject({name: `OBJ_${name}`, description: 'nats bench bucket'})
-    const listed = await nats.json(`object ls ${name}`)
-    expect(listed.map((object: {name: string; size: number}) => [object.name, object.size]).sort()).toEqual(
-      Array.from({length: total}, (_, i) => [String(i), size]).sort(),
-    )
 
-    const got = await bench(nats, `object get --bucket ${name} --msgs ${total} --clients ${each.length} --size ${size}`)
+    const listed = await nats.json(`object ls ${name}`)
+    expect(
+      listed.map((object: {name: string; size: number}) => [object.name, object.size]).sort(),
+    ).toEqual(Array.from({length: total}, (_, i) => [String(i), size]).sort())
+
+    const got = await bench(
+      nats,
+      `object get --bucket ${name} --msgs ${total} --clients ${each.length} --size ${size}`,
+    )
     expect({code: got.code, counts: counts(got.run)}).toEqual({code: 0, counts: each})
-    expect(got.run).toMatchObject({messages: total, bytes: size * total, latency: {of: 'get', count: total}})
+
+    expect(got.run).toMatchObject({
+      messages: total,
+      bytes: size * total,
+      latency: {of: 'get', count: total},
+    })
     expect(doubts(got.result)).toEqual([])
   })
 
   test('replaced objects leave no chunks; missing ones count as errors', async () => {
     const words = `object put ${bucket('AGAIN')} --msgs 3 --size 200KiB`
     await bench(nats, `${words} --repeat 2`)
+
     // Each object has two chunks and its metadata.
     expect((await client.api('STREAM.INFO.OBJ_AGAIN')).state.messages).toBe(9)
     const {run, code} = await bench(nats, 'object get --bucket AGAIN --msgs 5')
@@ -141,12 +162,23 @@ describe('object', () => {
     await bench(nats, `object put ${bucket('DAMAGED')} --msgs 2 --size 200KiB`)
     await client.api('STREAM.MSG.DELETE.OBJ_DAMAGED', {seq: 1})
     const {run, code} = await bench(nats, 'object get --bucket DAMAGED --msgs 2')
-    expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 9, messages: 1, errors: 1})
+    expect({code, messages: run.messages, errors: run.errors}).toEqual({
+      code: 9,
+      messages: 1,
+      errors: 1,
+    })
     expect(run.error_messages[0]!.message).toContain('has lost chunks')
   })
 
   test('objects that do not fit in a full bucket count as errors', async () => {
-    const {run, code} = await bench(nats, 'object put --bucket FULL --storage memory --maxbytes 1MB --msgs 3')
-    expect({code, errors: run.errors, messages: run.messages}).toEqual({code: 9, errors: 3, messages: 0})
+    const {run, code} = await bench(
+      nats,
+      'object put --bucket FULL --storage memory --maxbytes 1MB --msgs 3',
+    )
+    expect({code, errors: run.errors, messages: run.messages}).toEqual({
+      code: 9,
+      errors: 3,
+      messages: 0,
+    })
   })
 })

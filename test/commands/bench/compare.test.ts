@@ -10,14 +10,17 @@ import {testRefusals} from '../../support/run/refusals.ts'
 const requests = (rates: number[], median = 1) =>
   createResult(
     'service request',
-    rates.map((messages) => createRun([{role: 'requester', messages, latency: tail(2000, median)}])),
+    rates.map((messages) =>
+      createRun([{role: 'requester', messages, latency: tail(2000, median)}]),
+    ),
   )
 
 /** Creates a folder with these files. Values other than text are written as JSON. */
 function folderWith(files: Record<string, unknown>): string {
   const cwd = temporaryFolder()
-  for (const [name, value] of Object.entries(files))
+  for (const [name, value] of Object.entries(files)) {
     writeFileSync(join(cwd, name), typeof value === 'string' ? value : JSON.stringify(value))
+  }
   return cwd
 }
 const before = requests([1000, 1010, 1020])
@@ -40,6 +43,7 @@ describe('a comparison', () => {
       cwd: folderWith({'a.json': before, 'b.json': after}),
     })
     expect({stderr, code}).toEqual({stderr: '', code: 0})
+
     const [title, head, rate, p50, , , lost] = rowsOf(stdout)
     expect(title).toEqual(['service request'])
     expect(head).toEqual(['Figure', 'a.json', 'b.json', 'Ratio'])
@@ -61,11 +65,13 @@ describe('a comparison', () => {
       cwd: folderWith({'a.json': before}),
       stdin: JSON.stringify(other),
     })
-    const warning = 'stdin ran in another environment than a.json: server version 2.10.0 instead of 2.15.1'
+    const warning =
+      'stdin ran in another environment than a.json: server version 2.10.0 instead of 2.15.1'
     expect({stderr, code}).toEqual({
       stderr: expect.stringMatching(new RegExp(`^\\d\\d:\\d\\d:\\d\\d ${warning}\n$`)),
       code: 0,
     })
+
     expect(JSON.parse(stdout)).toMatchObject({
       groups: [
         {
@@ -82,10 +88,12 @@ describe('a comparison', () => {
   })
 
   test('compares results of plans by name', async () => {
-    const plan = (...results: BenchmarkResult[]) => results.map((result, i) => ({...result, name: `job ${i}`}))
+    const plan = (...results: BenchmarkResult[]) =>
+      results.map((result, i) => ({...result, name: `job ${i}`}))
     const cwd = folderWith({'a.json': plan(before, after), 'b.json': plan(after, before)})
     const {stdout, code} = await nats('bench compare a.json b.json --html c.html', {cwd})
     expect(code).toBe(0)
+
     expect(rowsOf(stdout).filter(([name]) => name === 'Rate' || name?.startsWith('job'))).toEqual([
       ['job 0'],
       ['Rate', '1,010 msgs/sec', '910 msgs/sec', '0.90x, worse'],
@@ -119,18 +127,26 @@ describe('assertions', () => {
   })
 
   test('fail with exit code 10 and the found values', async () => {
-    const one = await nats(['bench', 'compare', 'a.json', 'b.json', '--assert', 'rate >= 0.95x'], {cwd})
+    const one = await nats(['bench', 'compare', 'a.json', 'b.json', '--assert', 'rate >= 0.95x'], {
+      cwd,
+    })
     expect(one).toMatchObject({
       code: 10,
       stderr: 'nats: error: 1 assertion failed: b.json: rate >= 0.95x: 910 msgs/sec (0.901x)\n',
     })
-    const two = await nats(['bench', 'compare', 'a.json', 'b.json', '--assert', 'p99 <= 1ms', '--json'], {cwd})
+
+    const two = await nats(
+      ['bench', 'compare', 'a.json', 'b.json', '--assert', 'p99 <= 1ms', '--json'],
+      {cwd},
+    )
+
     expect(two).toMatchObject({
       code: 10,
       stderr: expect.stringMatching(
         /^nats: error: 2 assertions failed:\n {2}a.json: p99 <= 1ms: 1\.\d+ms\n {2}b.json: .*\n$/,
       ),
     })
+
     expect(JSON.parse(two.stdout).assertions).toEqual(
       ['a.json', 'b.json'].map((label) => ({
         label,
@@ -149,7 +165,11 @@ describe('files', () => {
     ['half a result', '{"format": "nats-bench/1"}', ' is not a benchmark result: id is missing'],
     ['an empty plan', '[]', ' has no results: it is an empty array'],
     ['empty', '', ' is empty'],
-    ['a broken plan', [before, {...before, runs: 1}], ', result 2 is not a benchmark result: runs is not an array'],
+    [
+      'a broken plan',
+      [before, {...before, runs: 1}],
+      ', result 2 is not a benchmark result: runs is not an array',
+    ],
   ])('with a problem are reported: %s', async (_, content, message) => {
     const cwd = folderWith({'a.json': before, 'b.json': content})
     await nats.fails('bench compare a.json b.json', 1, `nats: error: "b.json"${message}`, {cwd})
@@ -176,5 +196,10 @@ testRefusals('bench compare', [
 
 test('a ratio needs a second result', async () => {
   const cwd = folderWith({'a.json': before})
-  await nats.fails(['bench', 'compare', 'a.json', '--assert', 'rate > 1x'], 2, 'there is only one', {cwd})
+  await nats.fails(
+    ['bench', 'compare', 'a.json', '--assert', 'rate > 1x'],
+    2,
+    'there is only one',
+    {cwd},
+  )
 })

@@ -25,7 +25,12 @@ let streams = 0
 /** Creates a stream whose subject is its name. */
 async function stream(config: object = {}): Promise<string> {
   const name = `F${++streams}`
-  await client.createStream(name, {subjects: [name], allow_atomic: true, allow_batched: true, ...config})
+  await client.createStream(name, {
+    subjects: [name],
+    allow_atomic: true,
+    allow_batched: true,
+    ...config,
+  })
   onTestFinished(() => client.api(`STREAM.DELETE.${name}`).then(undefined, () => {}))
   return name
 }
@@ -59,7 +64,10 @@ const isConnected = () =>
 const STEADY = '--rate 50 --msgs 150'
 
 describe('after a restart of the server, continues', () => {
-  async function restartDuring(words: string, progress: () => number | Promise<number>): Promise<Benchmark> {
+  async function restartDuring(
+    words: string,
+    progress: () => number | Promise<number>,
+  ): Promise<Benchmark> {
     const running = nats.start(`bench ${words} --json`)
     await until(async () => running.hasEnded || (await progress()) > 10)
     await server.restart()
@@ -67,10 +75,14 @@ describe('after a restart of the server, continues', () => {
   }
 
   test('pub, in several threads', async () => {
-    const {run, code, stderr} = await restartDuring(`pub f.pub ${STEADY} --clients 2`, await counter('f.pub'))
+    const {run, code, stderr} = await restartDuring(
+      `pub f.pub ${STEADY} --clients 2`,
+      await counter('f.pub'),
+    )
     expect(run.messages + run.errors).toBe(150)
     expect(run.reconnects).toBe(2)
     expect(code).toBe(run.errors > 0 ? 9 : 0)
+
     const message = 'the connection was lost before the server confirmed the message'
     expect(run.error_messages).toEqual(run.errors > 0 ? [{message, count: run.errors}] : [])
     expect(stderr).toContain('>>> Disconnected')
@@ -85,15 +97,21 @@ describe('after a restart of the server, continues', () => {
     onTestFinished(() => clearInterval(sender))
     await until(() => running.hasEnded || sent > 10)
     await server.restart()
+
     const {run, code} = await resultOf(running)
     clearInterval(sender)
-    expect({code, messages: run.messages, reconnects: run.reconnects}).toEqual({code: 0, messages: 150, reconnects: 1})
+    expect({code, messages: run.messages, reconnects: run.reconnects}).toEqual({
+      code: 0,
+      messages: 150,
+      reconnects: 1,
+    })
   })
 
   test('pubsub', async () => {
     const {run, code} = await restartDuring(`pubsub f.pubsub ${STEADY}`, await counter('f.pubsub'))
     const {messages, errors} = run.publishers!
     expect(messages + errors).toBe(150)
+
     // Blocks that were not confirmed can still arrive.
     expect(run.messages + run.lost).toBeGreaterThanOrEqual(messages)
     expect(run.messages + run.lost).toBeLessThanOrEqual(150)
@@ -102,7 +120,10 @@ describe('after a restart of the server, continues', () => {
   })
 
   test('latency, which loses the messages of that time', async () => {
-    const {run, code} = await restartDuring(`latency f.latency ${STEADY}`, await counter('f.latency.*'))
+    const {run, code} = await restartDuring(
+      `latency f.latency ${STEADY}`,
+      await counter('f.latency.*'),
+    )
     expect(run.messages + run.lost).toBe(150)
     expect(run.reconnects).toBe(1)
     expect(run.lost).toBeGreaterThan(0)
@@ -114,7 +135,12 @@ describe('after a restart of the server, continues', () => {
     const progress = await counter('f.request')
     const {run, code} = await restartDuring(`latency f.request --request ${STEADY}`, progress)
     responder.unsubscribe()
-    expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 0, messages: 150, errors: 0})
+
+    expect({code, messages: run.messages, errors: run.errors}).toEqual({
+      code: 0,
+      messages: 150,
+      errors: 0,
+    })
     expect(run.reconnects).toBe(1)
     expect(run.latency!.max).toBeGreaterThan(100_000)
   })
@@ -127,41 +153,59 @@ describe('after a restart of the server, continues', () => {
     onTestFinished(() => clearInterval(sender))
     await until(() => answered() > 10)
     await server.restart()
+
     const before = answered()
     await until(() => answered() > before + 10)
     clearInterval(sender)
     await client.nc.flush()
     running.kill('SIGINT')
+
     const {run, code} = await resultOf(running)
     expect({code, errors: run.errors}).toEqual({code: 0, errors: 0})
     expect(run.reconnects).toBeGreaterThanOrEqual(1)
     expect(run.messages).toBeGreaterThanOrEqual(answered())
   })
 
-  test.each(['sync', 'async --dedup', 'atomic --batch 10', 'fast --batch 10'])('js pub %s', async (words) => {
-    const name = await stream()
-    const [kind, ...flags] = words.split(' ')
-    const line = `js pub ${kind} ${name} --stream ${name} ${flags.join(' ')} ${STEADY}`
-    const {run, code} = await restartDuring(line, () => stored(name))
-    expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 0, messages: 150, errors: 0})
-    expect(run.reconnects).toBe(1)
-    await until(isConnected)
-    const count = await stored(name)
-    expect(count).toBeGreaterThanOrEqual(150)
-    // Without --dedup, messages that were sent again can be stored twice.
-    expect(count).toBeLessThanOrEqual(words.includes('--dedup') ? 150 : 150 + run.retries)
-  })
+  test.each(['sync', 'async --dedup', 'atomic --batch 10', 'fast --batch 10'])(
+    'js pub %s',
+    async (words) => {
+      const name = await stream()
+      const [kind, ...flags] = words.split(' ')
+      const line = `js pub ${kind} ${name} --stream ${name} ${flags.join(' ')} ${STEADY}`
+      const {run, code} = await restartDuring(line, () => stored(name))
+
+      expect({code, messages: run.messages, errors: run.errors}).toEqual({
+        code: 0,
+        messages: 150,
+        errors: 0,
+      })
+      expect(run.reconnects).toBe(1)
+      await until(isConnected)
+
+      const count = await stored(name)
+      expect(count).toBeGreaterThanOrEqual(150)
+
+      // Without --dedup, messages that were sent again can be stored twice.
+      expect(count).toBeLessThanOrEqual(words.includes('--dedup') ? 150 : 150 + run.retries)
+    },
+  )
 })
 
 test('js pub fast stores each message once when the stream gets a new leader', async () => {
   const cluster = await startCluster(3)
   const info = async () => (await cluster.nats.json('stream info benchstream')).state.messages
-  const line = 'bench js pub fast x --create --replicas 3 --storage memory --rate 500 --msgs 1500 --json'
+  const line =
+    'bench js pub fast x --create --replicas 3 --storage memory --rate 500 --msgs 1500 --json'
   const running = cluster.nats.start(line)
   await until(async () => running.hasEnded || (await info().catch(() => 0)) > 100)
   expect((await cluster.nats('stream cluster step-down benchstream')).code).toBe(0)
+
   const {run, code} = await resultOf(running)
-  expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 0, messages: 1500, errors: 0})
+  expect({code, messages: run.messages, errors: run.errors}).toEqual({
+    code: 0,
+    messages: 1500,
+    errors: 0,
+  })
   expect(await info()).toBe(1500)
 })
 
@@ -216,21 +260,31 @@ describe('after an interruption, reports the result', () => {
       const responder = echo(subject)
       onTestFinished(() => responder.unsubscribe())
     }
-    if (words.startsWith('js')) onTestFinished(() => client.api('STREAM.DELETE.I').then(undefined, () => {}))
+
+    if (words.startsWith('js')) {
+      onTestFinished(() => client.api('STREAM.DELETE.I').then(undefined, () => {}))
+    }
+
     for (const format of words === 'pub i' ? ['--json', '--no-progress'] : ['--json']) {
       const before = progress()
       const running = nats.start(`bench ${words} --rate 100 --msgs 100k ${format}`)
       await until(() => running.hasEnded || progress() > before + 20)
       running.kill('SIGINT')
+
       const {stdout, stderr, code} = await running.done
-      expect({code, error: stderr.split('\n').find((line) => line.startsWith('nats: error'))}).toEqual({
+      expect({
+        code,
+        error: stderr.split('\n').find((line) => line.startsWith('nats: error')),
+      }).toEqual({
         code: 130,
         error: 'nats: error: interrupted',
       })
+
       if (format !== '--json') {
         expect(stdout).toMatch(/msgs\/sec/)
         continue
       }
+
       const {run, result} = readBenchmark(stdout, stderr)
       expect([result.incomplete, run.interrupted, run.errors]).toEqual([true, true, 0])
       expect(run.messages).toBeGreaterThan(10)
@@ -254,8 +308,11 @@ describe('permission denied', () => {
     const {stderr, stdout, code} = await nats(`bench ${words} --json`, as('limited'))
     expect(code).toBe(4)
     expect(stderr).toMatch(
-      new RegExp(`nats: error: not permitted to (publish|subscribe) to "${subject.replaceAll('.', '\\.')}"`),
+      new RegExp(
+        `nats: error: not permitted to (publish|subscribe) to "${subject.replaceAll('.', '\\.')}"`,
+      ),
     )
+
     // Reported once, not for each message.
     expect(stderr.split('\n').filter((line) => line.includes('ermi'))).toHaveLength(2)
     if (stdout) expect(readBenchmark(stdout, stderr).run.messages).toBe(0)
@@ -270,7 +327,12 @@ describe('permission denied', () => {
 
   test('for the inbox', async () => {
     const {stderr} = await nats.fails(
-      ...(['bench service request f', 4, 'not permitted to subscribe to "_INBOX.', as('deaf')] as const),
+      ...([
+        'bench service request f',
+        4,
+        'not permitted to subscribe to "_INBOX.',
+        as('deaf'),
+      ] as const),
     )
     expect(stderr).toContain('--inbox-prefix')
   })
@@ -279,8 +341,9 @@ describe('permission denied', () => {
 describe('JetStream', () => {
   test('is not available', async () => {
     const plain = await startServer()
-    for (const kind of ['sync', 'fast'])
+    for (const kind of ['sync', 'fast']) {
       await plain.nats.fails(`bench js pub ${kind} x --create`, 7, 'JetStream is not available')
+    }
   })
 
   test('refuses messages: the stream is full', async () => {
@@ -296,7 +359,11 @@ describe('JetStream', () => {
     const name = await stream({max_msgs: 1, discard: 'new'})
     const words = `js pub sync ${name} --stream ${name} --rate 20 --msgs 40 --idle-timeout 700ms`
     const {run, code} = await bench(nats, words)
-    expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 9, messages: 1, errors: 39})
+    expect({code, messages: run.messages, errors: run.errors}).toEqual({
+      code: 9,
+      messages: 1,
+      errors: 39,
+    })
   })
 })
 
@@ -304,13 +371,25 @@ test('a message that was sent late has the full time for its answer', async () =
   let busy = Promise.resolve()
   client.nc.subscribe('late', {
     callback: (_, msg) => {
-      busy = busy.then(() => new Promise((resolve) => setTimeout(resolve, 10))).then(() => void msg.respond())
+      busy = busy
+        .then(() => new Promise((resolve) => setTimeout(resolve, 10)))
+        .then(() => void msg.respond())
     },
   })
   await client.nc.flush()
-  // All requests are due within 100 ms, but the last ones are sent after more than the idle timeout.
-  const {run, code} = await bench(nats, 'service request late --rate 2000 --msgs 200 --idle-timeout 1s')
-  expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 0, messages: 200, errors: 0})
+
+  // All requests are due within 100 ms, but the last ones are sent after more than the idle
+  // timeout.
+  const {run, code} = await bench(
+    nats,
+    'service request late --rate 2000 --msgs 200 --idle-timeout 1s',
+  )
+
+  expect({code, messages: run.messages, errors: run.errors}).toEqual({
+    code: 0,
+    messages: 200,
+    errors: 0,
+  })
   expect(run.latency!.max).toBeGreaterThan(1.5e6)
 })
 
@@ -329,7 +408,8 @@ test('the server disconnects a slow subscriber, whose messages are lost', async 
 test('a client that fails ends the others', async () => {
   // The second of four clients starts with the forbidden subject.
   const limited = await startServer({
-    config: 'authorization { users: [{user: u, password: p, permissions: {publish: {deny: "one.100000"}}}] }',
+    config:
+      'authorization { users: [{user: u, password: p, permissions: {publish: {deny: "one.100000"}}}] }',
   })
   const env = {NATS_URL: limited.url.replace('://', '://u:p@')}
   const words = 'pub one --clients 4 --msgs 400k --rate 400 --multisubject --multisubjectmax 400k'
@@ -348,7 +428,8 @@ test('an unknown context or server is reported', async () => {
 test.each(['pub', 'pubsub', 'latency', 'service request', 'service serve'])(
   '%s refuses messages that are too large',
   async (kind) => {
-    const message = 'a message of 2097152 bytes, headers included, exceeds the limit of the server (1048576)'
+    const message =
+      'a message of 2097152 bytes, headers included, exceeds the limit of the server (1048576)'
     await nats.fails(`bench ${kind} x --size 2MB --msgs 2`, 1, message)
   },
 )

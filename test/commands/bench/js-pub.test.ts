@@ -24,7 +24,10 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
     ['--msgs 1001 --clients 2 --size 16', [501, 500]],
   ])('counts: %s', async (words, each) => {
     const name = next()
-    const {run, result, code} = await bench(nats, `js pub ${kind} ${name} --create --stream ${name} ${words}`)
+    const {run, result, code} = await bench(
+      nats,
+      `js pub ${kind} ${name} --create --stream ${name} ${words}`,
+    )
     const total = each.reduce((sum, count) => sum + count)
     expect({code, counts: counts(run)}).toEqual({code: 0, counts: each})
     expect(run).toMatchObject({messages: total, errors: 0, retries: 0, lost: 0, duplicates: 0})
@@ -36,25 +39,39 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
   test.each([
     [1, 10, 4],
     [3, 5, 8],
-  ])('--multisubject with %i clients, %i messages, %i subjects', async (clients, messages, subjects) => {
-    for (const random of ['', '--multisubjectrandomize']) {
-      const name = next()
-      const words = `--msgs ${messages} --clients ${clients} --multisubject --multisubjectmax ${subjects} ${random}`
-      const {code} = await bench(nats, `js pub ${kind} ${name} --create --stream ${name} ${words}`)
-      expect(code).toBe(0)
-      const {messages: stored, num_subjects: used} = await stateOf(name)
-      expect({stored, used}).toEqual({stored: messages, used: Math.min(messages, subjects)})
-    }
-  })
+  ])(
+    '--multisubject with %i clients, %i messages, %i subjects',
+    async (clients, messages, subjects) => {
+      for (const random of ['', '--multisubjectrandomize']) {
+        const name = next()
+        const words = `--msgs ${messages} --clients ${clients} --multisubject --multisubjectmax ${subjects} ${random}`
+        const {code} = await bench(
+          nats,
+          `js pub ${kind} ${name} --create --stream ${name} ${words}`,
+        )
+        expect(code).toBe(0)
+
+        const {messages: stored, num_subjects: used} = await stateOf(name)
+        expect({stored, used}).toEqual({stored: messages, used: Math.min(messages, subjects)})
+      }
+    },
+  )
 
   test('--dedup adds unique IDs', async () => {
     const name = next()
     const words = '--create --dedup --msgs 50 --clients 3 --repeat 3 --warmup 100ms'
     const {result, code} = await bench(
       nats,
-      `js pub ${kind} ${name} --stream ${name} --batch 10 ${words}`.replace(kind === 'sync' ? '--batch 10' : '\0', ''),
+      `js pub ${kind} ${name} --stream ${name} --batch 10 ${words}`.replace(
+        kind === 'sync' ? '--batch 10' : '\0',
+        '',
+      ),
     )
-    expect({code, duplicates: result.runs.map((run) => run.duplicates)}).toEqual({code: 0, duplicates: [0, 0, 0]})
+    expect({code, duplicates: result.runs.map((run) => run.duplicates)}).toEqual({
+      code: 0,
+      duplicates: [0, 0, 0],
+    })
+
     // The stream also contains the messages of the warm-up.
     const {messages} = await stateOf(name)
     expect(messages).toBeGreaterThan(150)
@@ -76,6 +93,7 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
     const words = `--create --stream ${name} --rate 100 --duration 500ms`
     const {run, code} = await bench(nats, `js pub ${kind} ${name} ${words}`)
     expect(code).toBe(0)
+
     // An additional message can complete the last batch.
     expect(run.rate).toBeLessThanOrEqual(104)
     expect(run.seconds).toBeGreaterThanOrEqual(0.49)
@@ -91,20 +109,30 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
       allow_atomic: true,
       allow_batched: true,
     })
+
     const words = kind === 'sync' ? '' : '--batch 10'
-    const {run, code, stderr} = await bench(nats, `js pub ${kind} ${name} --stream ${name} --msgs 50 ${words}`)
+    const {run, code, stderr} = await bench(
+      nats,
+      `js pub ${kind} ${name} --stream ${name} --msgs 50 ${words}`,
+    )
     expect(code).toBe(9)
     expect(run.error_messages[0]!.message).toContain('maximum messages exceeded')
     expect(run.messages + run.errors).toBe(50)
     expect(run.messages).toBe((await stateOf(name)).messages)
-    expect(stderr).toContain(`nats: error: ${run.errors} messages failed: maximum messages exceeded`)
+    expect(stderr).toContain(
+      `nats: error: ${run.errors} messages failed: maximum messages exceeded`,
+    )
   })
 
   test('a missing stream, or one with other subjects, is reported', async () => {
     await nats.fails(`bench js pub ${kind} x --stream NOSUCH`, 3, 'stream NOSUCH does not exist')
     const name = next()
     await client.createStream(name, {allow_atomic: true, allow_batched: true})
-    await nats.fails(`bench js pub ${kind} else --stream ${name}`, 7, `stream ${name} does not store else`)
+    await nats.fails(
+      `bench js pub ${kind} else --stream ${name}`,
+      7,
+      `stream ${name} does not store else`,
+    )
   })
 })
 
@@ -121,12 +149,18 @@ test('messages of the maximum size can have a large batch', async () => {
   const name = next()
   const words = `--create --stream ${name} --storage memory --size 1000000 -H A:1 --batch 10000 --msgs 100`
   const {run, code} = await bench(nats, `js pub async ${name} ${words}`)
-  expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 0, messages: 100, errors: 0})
+  expect({code, messages: run.messages, errors: run.errors}).toEqual({
+    code: 0,
+    messages: 100,
+    errors: 0,
+  })
 })
 
 test('larger messages are refused, including headers', async () => {
   for (const words of ['--size 1048576 -H A:1', '--size 1048570 --dedup --create', '--size 2MB']) {
-    const {stderr, stdout, code} = await nats(`bench js pub async large --create --stream LARGE ${words}`)
+    const {stderr, stdout, code} = await nats(
+      `bench js pub async large --create --stream LARGE ${words}`,
+    )
     expect({code, stdout}).toEqual({code: 1, stdout: ''})
     expect(stderr).toContain('exceeds the limit of the server (1048576)')
   }
@@ -141,7 +175,10 @@ test('an old server supports asynchronous publishing, but no batches', async () 
     ['fast x', 'a fast batch (2.14.0)'],
     ['sync x --persistasync', '--persistasync (2.12.0)'],
   ]
-  for (const [words, what] of refused) await old.fails(`bench js pub ${words} --create`, 1, `is too old for: ${what}`)
+
+  for (const [words, what] of refused) {
+    await old.fails(`bench js pub ${words} --create`, 1, `is too old for: ${what}`)
+  }
 })
 
 describe('the stream', () => {
@@ -149,9 +186,14 @@ describe('the stream', () => {
 
   test('is created with the settings of the flags', async () => {
     const name = next()
-    const words = '--create --storage memory --replicas 1 --maxbytes 10MB --dedupwindow 30s --persistasync --msgs 5'
-    const {result} = await bench(nats, `js pub sync ${name} --stream ${name} ${words}`.replace('--persistasync', ''))
+    const words =
+      '--create --storage memory --replicas 1 --maxbytes 10MB --dedupwindow 30s --persistasync --msgs 5'
+    const {result} = await bench(
+      nats,
+      `js pub sync ${name} --stream ${name} ${words}`.replace('--persistasync', ''),
+    )
     const {config} = await info(name)
+
     expect(config).toMatchObject({
       storage: 'memory',
       num_replicas: 1,
@@ -162,6 +204,7 @@ describe('the stream', () => {
       allow_batched: true,
     })
     expect(result.stream).toEqual(config)
+
     const file = next()
     await bench(nats, `js pub sync ${file} --stream ${file} --create --persistasync --msgs 5`)
     expect((await info(file)).config.persist_mode).toBe('async')
@@ -170,13 +213,22 @@ describe('the stream', () => {
   test('is updated by --create, except its storage', async () => {
     const name = next()
     await bench(nats, `js pub sync ${name} --stream ${name} --create --msgs 5`)
-    await bench(nats, `js pub atomic ${name}.two --stream ${name} --create --maxbytes 20MB --msgs 5`)
+    await bench(
+      nats,
+      `js pub atomic ${name}.two --stream ${name} --create --maxbytes 20MB --msgs 5`,
+    )
+
     expect((await info(name)).config).toMatchObject({
       subjects: [name, `${name}.two`],
       max_bytes: 20 * 1024 * 1024,
       allow_atomic: true,
     })
-    await nats.fails(`bench js pub sync ${name} --stream ${name} --create --storage memory`, 8, 'with storage file')
+
+    await nats.fails(
+      `bench js pub sync ${name} --stream ${name} --create --storage memory`,
+      8,
+      'with storage file',
+    )
   })
 
   test('ignores its flags without --create, with a warning', async () => {
@@ -202,10 +254,19 @@ describe('the stream', () => {
     const name = next()
     await client.createStream(name, {subjects: [name], storage: 'memory', description: 'mine'})
     const {config} = await info(name)
-    await nats.fails(`bench js pub sync ${name} --stream ${name} --create`, 8, `stream ${name} already exists`)
+    await nats.fails(
+      `bench js pub sync ${name} --stream ${name} --create`,
+      8,
+      `stream ${name} already exists`,
+    )
     await bench(nats, `js pub sync ${name} --stream ${name} --create --storage memory --msgs 5`)
     expect((await info(name)).config).toEqual(config)
-    await nats.fails(`bench js pub atomic ${name} --stream ${name}`, 1, 'does not allow atomic batches')
+
+    await nats.fails(
+      `bench js pub atomic ${name} --stream ${name}`,
+      1,
+      'does not allow atomic batches',
+    )
     await nats.fails(`bench js pub fast ${name} --stream ${name}`, 1, 'does not allow fast batches')
   })
 
@@ -219,7 +280,11 @@ describe('the stream', () => {
     expect((await stateOf(own)).messages).toBe(5)
     expect((await stateOf(others)).messages).toBe(3)
 
-    const {stderr} = await nats.fails(`bench js pub sync ${others} --stream ${others} --purge --msgs 5`, 2, '--force')
+    const {stderr} = await nats.fails(
+      `bench js pub sync ${others} --stream ${others} --purge --msgs 5`,
+      2,
+      '--force',
+    )
     expect(stderr).toContain(`Purge stream ${others}`)
     expect((await stateOf(others)).messages).toBe(3)
     await bench(nats, `js pub sync ${others} --stream ${others} --purge --force --msgs 5`)
@@ -227,7 +292,11 @@ describe('the stream', () => {
   })
 
   test('cannot have three replicas on one server', async () => {
-    await nats.fails('bench js pub sync three --create --stream THREE --replicas 3', 1, 'replicas > 1 not supported')
+    await nats.fails(
+      'bench js pub sync three --create --stream THREE --replicas 3',
+      1,
+      'replicas > 1 not supported',
+    )
   })
 })
 
@@ -238,6 +307,7 @@ describe('with mappings and limits', async () => {
       jetstream {limits {duplicate_window: "30s", max_ack_pending: 50}}
       mappings {"in.*": "stored.$1"}`,
   })
+
   const client = await connectTo(url)
 
   test('a mapped subject: only the messages of the benchmark are stored', async () => {
@@ -246,8 +316,18 @@ describe('with mappings and limits', async () => {
     expect({code, messages: run.messages}).toEqual({code: 0, messages: 5})
     expect(await nats.json('stream info MAPPED')).toMatchObject({state: {messages: 5, last_seq: 5}})
     await client.createStream('OTHER', {subjects: ['other']})
-    await nats.fails('bench js pub sync in.a --stream OTHER --msgs 5', 7, 'stream OTHER does not store in.a')
-    await nats.fails('bench js pub sync nowhere --stream OTHER --msgs 5', 7, 'stream OTHER does not store nowhere')
+
+    await nats.fails(
+      'bench js pub sync in.a --stream OTHER --msgs 5',
+      7,
+      'stream OTHER does not store in.a',
+    )
+
+    await nats.fails(
+      'bench js pub sync nowhere --stream OTHER --msgs 5',
+      7,
+      'stream OTHER does not store nowhere',
+    )
   })
 
   test('created streams and consumers respect the limits of the server', async () => {
@@ -257,8 +337,9 @@ describe('with mappings and limits', async () => {
       'js fetch --msgs 1000 --batch 100',
       'kv put --msgs 5',
       'object put --msgs 1 --size 10',
-    ])
+    ]) {
       expect(await bench(nats, line), line).toMatchObject({code: 0})
+    }
   })
 })
 

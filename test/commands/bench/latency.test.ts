@@ -12,7 +12,14 @@ await client.nc.flush()
 test.each(['latency l.pub', 'latency l.echo --request'])('%s', async (words) => {
   const {run, result, code} = await bench(nats, `${words} --rate 200 --msgs 101 --clients 2`)
   expect({code, counts: counts(run)}).toEqual({code: 0, counts: [51, 50]})
-  expect(run).toMatchObject({messages: 101, bytes: 101 * 128, lost: 0, duplicates: 0, errors: 0, retries: 0})
+  expect(run).toMatchObject({
+    messages: 101,
+    bytes: 101 * 128,
+    lost: 0,
+    duplicates: 0,
+    errors: 0,
+    retries: 0,
+  })
   expect(run.latency).toMatchObject({count: 101})
   expectRate(run, 200, result)
 })
@@ -26,7 +33,10 @@ test.each([
 })
 
 test('latency accepts many subjects and --duration', async () => {
-  const {run, code} = await bench(nats, 'latency l.many --rate 200 --duration 500ms --multisubject --multisubjectmax 3')
+  const {run, code} = await bench(
+    nats,
+    'latency l.many --rate 200 --duration 500ms --multisubject --multisubjectmax 3',
+  )
   expect(code).toBe(0)
   expect(run.rate).toBeLessThanOrEqual(202)
   expect(run.lost).toBe(0)
@@ -40,18 +50,23 @@ test('a pause of the responder affects the latency of all messages that were due
         msg.respond()
         return
       }
+
       held.push(() => msg.respond())
-      if (held.length === 1)
+      if (held.length === 1) {
         setTimeout(() => {
           for (const answer of held!) answer()
           held = undefined
         }, 500)
+      }
     },
   })
   await client.nc.flush()
+
   const {run} = await bench(nats, 'latency l.slow --request --rate 200 --msgs 200')
   expect(run).toMatchObject({messages: 200, retries: 0, errors: 0})
-  // About half of the requests were due while the responder was paused; half of those waited for more than 250 ms.
+
+  // About half of the requests were due while the responder was paused; half of those waited for
+  // more than 250 ms.
   expect(run.latency!.max).toBeGreaterThan(450_000)
   expect(run.latency!.p90).toBeGreaterThan(200_000)
 })

@@ -12,7 +12,10 @@ async function run(line: string) {
     code: 0,
     stderr: expect.stringMatching(/^nats: this form is deprecated; running: nats bench /),
   })
-  return {shown: stderr.split('\n', 1)[0]!.replace(/.*running: nats bench /, ''), result: JSON.parse(stdout)}
+  return {
+    shown: stderr.split('\n', 1)[0]!.replace(/.*running: nats bench /, ''),
+    result: JSON.parse(stdout),
+  }
 }
 
 test('the old form runs the equivalent command, and shows it', async () => {
@@ -22,9 +25,16 @@ test('the old form runs the equivalent command, and shows it', async () => {
     plan: {kind: 'pubsub', subject: 'old.a', clients: 2, subscribers: 2, messages: 1000, size: 64},
     runs: [{messages: 2000, lost: 0}],
   })
-  const stored = await run('bench --js old.js --pub 1 --msgs 1e2 --syncpub --storage memory --no-progress')
-  expect(stored.shown).toBe('js pub sync old.js --clients 1 --create --msgs 1e2 --storage memory --no-progress')
-  expect(stored.result).toMatchObject({plan: {stream: {name: 'benchstream', create: true, storage: 'memory'}}})
+
+  const stored = await run(
+    'bench --js old.js --pub 1 --msgs 1e2 --syncpub --storage memory --no-progress',
+  )
+  expect(stored.shown).toBe(
+    'js pub sync old.js --clients 1 --create --msgs 1e2 --storage memory --no-progress',
+  )
+  expect(stored.result).toMatchObject({
+    plan: {stream: {name: 'benchstream', create: true, storage: 'memory'}},
+  })
   expect(await nats.json('stream info benchstream')).toMatchObject({
     config: {subjects: ['old.js'], storage: 'memory'},
     state: {messages: 100},
@@ -37,7 +47,9 @@ test('accepts all flags of the old form', async () => {
   while ((await nats('bench old.request --pub 1 --request --msgs 5')).code !== 0);
   responder.kill('SIGINT')
   expect((await responder.done).code).toBe(0)
-  const stored = '--storage memory --replicas 1 --maxbytes 1MB --dedup --dedupwindow 1m --stream benchstream'
+
+  const stored =
+    '--storage memory --replicas 1 --maxbytes 1MB --dedup --dedupwindow 1m --stream benchstream'
   for (const line of [
     `old.core --pub 1 --sub 1 --msgs 10 --size 16 --pubsleep 1ms --no-progress --csv ${csv}`,
     'old.core --pub 1 --msgs 10 --multisubject --multisubjectmax 5',
@@ -47,17 +59,24 @@ test('accepts all flags of the old form', async () => {
     'old.js --js --sub 1 --msgs 10 --push --consumerbatch 10 --subsleep 1ms --no-ack',
     'old.kv --kv --pub 1 --msgs 10 --bucket OLD --history 2',
     'old.kv --kv --sub 1 --msgs 10 --bucket OLD',
-  ])
+  ]) {
     await run(`bench ${line}`)
+  }
+
   await nats('consumer add benchstream OLD --pull --defaults')
   const existing = await run('bench old.js --js --sub 1 --pull --consumer OLD --msgs 100')
   expect(existing.result).toMatchObject({runs: [{messages: 100}]})
 })
 
 test('the shown command does the same', async () => {
-  const {shown} = await run('bench old.again --pub 3 --msgs 1000 --multisubject --multisubjectmax 10')
+  const {shown} = await run(
+    'bench old.again --pub 3 --msgs 1000 --multisubject --multisubjectmax 10',
+  )
   const {stdout} = await nats(`bench ${shown} --json`)
-  expect(JSON.parse(stdout)).toMatchObject({plan: {subjects: 10, clients: 3}, runs: [{messages: 1000}]})
+  expect(JSON.parse(stdout)).toMatchObject({
+    plan: {subjects: 10, clients: 3},
+    runs: [{messages: 1000}],
+  })
 })
 
 test('global flags work at any position, and are not shown', async () => {
@@ -75,6 +94,7 @@ test('global flags work at any position, and are not shown', async () => {
     '9s',
     '-j',
   ]
+
   const [port] = await freePorts(1)
   const {stderr, stdout, code} = await nats(words, {env: {NATS_URL: `nats://127.0.0.1:${port}`}})
   expect({stderr, code}).toEqual({
@@ -97,9 +117,18 @@ test('unsupported flags are a usage error', async () => {
 })
 
 test('without its flags, the old form is not recognized', async () => {
-  await nats.fails('bench runn', 2, 'unknown command "bench runn"\nnats: hint: did you mean: nats bench run?')
+  await nats.fails(
+    'bench runn',
+    2,
+    'unknown command "bench runn"\nnats: hint: did you mean: nats bench run?',
+  )
   await nats.fails('bench --msgs 5', 2, "unknown flag '--msgs' before a command of bench")
+
   const help = await nats('bench')
-  expect(help).toMatchObject({code: 2, stdout: '', stderr: expect.stringContaining('nats bench COMMAND')})
+  expect(help).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('nats bench COMMAND'),
+  })
   expect((await nats('bench old.a --pub 1 --help')).stdout).toBe(help.stderr)
 })

@@ -19,8 +19,14 @@ test('the progress line shows the rate and the run, and disappears at the end', 
   const {stdout, code} = await nats.inTerminal(words, {cols: 100}).whole()
   expect(code).toBe(0)
   const lines = drawn(stdout)
-  expect(lines.some((line) => /^Warming up +\d+% ║.*║ +[\d,]+ msgs\/s .*left$/.test(line))).toBe(true)
-  for (const run of ['Run 1 of 2', 'Run 2 of 2']) expect(lines.some((line) => line.startsWith(run))).toBe(true)
+  expect(lines.some((line) => /^Warming up +\d+% ║.*║ +[\d,]+ msgs\/s .*left$/.test(line))).toBe(
+    true,
+  )
+
+  for (const run of ['Run 1 of 2', 'Run 2 of 2']) {
+    expect(lines.some((line) => line.startsWith(run))).toBe(true)
+  }
+
   expect(lines.some((line) => /▁|▂|▃|▄|▅|▆|▇|█/.test(line.split('msgs/s')[1] ?? ''))).toBe(true)
   // The result follows on a clean line, on a busy machine after a warning.
   expect(lines.at(-1)).toMatch(
@@ -53,12 +59,15 @@ test('warnings have their own lines', async () => {
   let count = 0
   watcher.nc.subscribe('x', {callback: () => void count++})
   await watcher.nc.flush()
+
   const running = ownServer.nats.inTerminal('bench pub x --rate 100 --duration 60s', {cols: 100})
   await until(() => running.hasEnded || count > 50)
   await ownServer.kill()
   await running.waitFor('stdout', (text) => text.split('Disconnected').length > 2)
-  for (const line of running.stdout().split(/\n|\r\u001b\[K/))
+
+  for (const line of running.stdout().split(/\n|\r\u001b\[K/)) {
     if (line.includes('Disconnected')) expect(line).toMatch(/^\d\d:/)
+  }
 })
 
 test.each(['--no-progress', '--progress'])('%s: pipes have no progress bar', async (flag) => {
@@ -72,20 +81,34 @@ test.each(['--no-progress', '--progress'])('%s: pipes have no progress bar', asy
 
 test('a benchmark prints figures and writes reports', async () => {
   const cwd = temporaryFolder()
-  const words = 'bench pub a.b --msgs 2000 --clients 2 --repeat 2 --csv a.csv --hgrm a.hgrm --html a.html'
+  const words =
+    'bench pub a.b --msgs 2000 --clients 2 --repeat 2 --csv a.csv --hgrm a.hgrm --html a.html'
   const {stdout, stderr, code} = await nats(words, {cwd})
   expect(code).toBe(0)
-  expect(stdout).toMatch(/^\n {2}\[1\] [\d,.]+ msgs\/sec ~ .* ~ P99\.9: [\d,.]+us \(1,000 msgs\)\n {2}\[2\] /)
-  expect(stdout).toMatch(/^ NATS Core NATS publisher aggregated stats: [\d,.]+ msgs\/sec ~ [\d.]+ \w+\/sec$/m)
+  expect(stdout).toMatch(
+    /^\n {2}\[1\] [\d,.]+ msgs\/sec ~ .* ~ P99\.9: [\d,.]+us \(1,000 msgs\)\n {2}\[2\] /,
+  )
+  expect(stdout).toMatch(
+    /^ NATS Core NATS publisher aggregated stats: [\d,.]+ msgs\/sec ~ [\d.]+ \w+\/sec$/m,
+  )
   expect(stdout).toMatch(/^Run [12] of 2, with the median rate\.$/m)
   expect(stdout).toMatch(/^ +P50 +[\d.]+(µs|ms) +─*●/m)
-  for (const saved of ['metric data in csv file a.csv', 'latency distribution in file a.hgrm', 'report in file a.html'])
+
+  for (const saved of [
+    'metric data in csv file a.csv',
+    'latency distribution in file a.hgrm',
+    'report in file a.html',
+  ]) {
     expect(stderr).toContain(`Saved ${saved}\n`)
+  }
+
   const rows = readFileSync(join(cwd, 'a.csv'), 'utf8').trimEnd().split('\n').slice(1)
   expect(rows.map((row) => row.split(',').slice(1, 4).join())).toEqual(
     [1, 2].flatMap(() => ['P0,1000,128000', 'P1,1000,128000', 'total,2000,256000']),
   )
-  expect(readFileSync(join(cwd, 'a.hgrm'), 'utf8')).toMatch(/^ +Value +Percentile TotalCount 1\/\(1-Percentile\)\n/)
+  expect(readFileSync(join(cwd, 'a.hgrm'), 'utf8')).toMatch(
+    /^ +Value +Percentile TotalCount 1\/\(1-Percentile\)\n/,
+  )
   expect(readFileSync(join(cwd, 'a.html'), 'utf8')).toMatch(/^<!DOCTYPE html>/)
 })
 
@@ -93,14 +116,17 @@ test('invalid report files are refused before the benchmark runs', async () => {
   const received: string[] = []
   client.nc.subscribe('before.>', {callback: (_, {subject}) => void received.push(subject)})
   await client.nc.flush()
+
   const cwd = temporaryFolder()
-  for (const flag of ['csv', 'hgrm', 'html'])
+  for (const flag of ['csv', 'hgrm', 'html']) {
     await nats.fails(
       `bench pub before.a --msgs 10 --${flag} no/file`,
       2,
       `nats: error: --${flag}: cannot write "no/file": folder `,
       {cwd},
     )
+  }
+
   await nats.fails(
     'bench pub before.a --msgs 10 --csv same --html same',
     2,

@@ -23,7 +23,15 @@ describe('counts', () => {
     const {run, code} = await bench(nats, `pub b.counts --size 16 ${words}`)
     expect(code).toBe(0)
     expect(counts(run)).toEqual(each)
-    expect(run).toMatchObject({messages: total, bytes: 16 * total, errors: 0, retries: 0, reconnects: 0, lost: 0})
+
+    expect(run).toMatchObject({
+      messages: total,
+      bytes: 16 * total,
+      errors: 0,
+      retries: 0,
+      reconnects: 0,
+      lost: 0,
+    })
     expect(run.clients.map((each) => each.client)).toEqual(each.map((_, i) => i + 1))
     expect(run.latency!.count).toBeGreaterThan(0)
     expect(run.rate).toBeCloseTo(total / run.seconds, 0)
@@ -59,18 +67,24 @@ describe('messages', () => {
     const {run, result} = await bench(nats, ['pub', 'b.payload', '--msgs', '5', '--payload', file])
     expect(run.bytes).toBe(5 * bytes.length)
     expect(result.plan.size).toBe(bytes.length)
+
     const messages = await inbox.until(5)
     for (const {data} of messages) expect(Buffer.from(data)).toEqual(bytes)
   })
 
   test('have headers, which count', async () => {
     const inbox = await client.listen('b.headers')
-    const {run} = await bench(nats, 'pub b.headers --msgs 4 --size 10 -H A:1 -H "B: two words" -H A:3')
+    const {run} = await bench(
+      nats,
+      'pub b.headers --msgs 4 --size 10 -H A:1 -H "B: two words" -H A:3',
+    )
+
     const messages = await inbox.until(4)
     for (const {headers} of messages) {
       expect(headers!.values('A')).toEqual(['1', '3'])
       expect(headers!.values('B')).toEqual(['two words'])
     }
+
     const block = 'NATS/1.0\r\nA: 1\r\nB: two words\r\nA: 3\r\n\r\n'
     expect(run.bytes).toBe(4 * (10 + block.length))
   })
@@ -80,26 +94,31 @@ describe('messages', () => {
     [3, 10, 4],
     [3, 5, 8],
     [1, 101, 100],
-  ])('--multisubject with %i clients, %i messages, %i subjects', async (clients, messages, subjects) => {
-    for (const random of ['', '--multisubjectrandomize']) {
-      const prefix = `b.m${clients}-${messages}${random.slice(-9)}`
-      const inbox = await client.listen(`${prefix}.*`)
-      const words = `pub ${prefix} --msgs ${messages} --clients ${clients} --multisubject --multisubjectmax ${subjects} ${random}`
-      await bench(nats, words)
-      const all = (await inbox.until(messages)).map(({subject}) => subject)
-      expect(new Set(all).size).toBe(Math.min(messages, subjects))
-      for (const subject of all) {
-        // As many digits as the number of subjects, as in the Go client.
-        const number = subject.slice(prefix.length + 1)
-        expect(number).toHaveLength(String(subjects).length)
-        expect(Number(number)).toBeLessThan(subjects)
+  ])(
+    '--multisubject with %i clients, %i messages, %i subjects',
+    async (clients, messages, subjects) => {
+      for (const random of ['', '--multisubjectrandomize']) {
+        const prefix = `b.m${clients}-${messages}${random.slice(-9)}`
+        const inbox = await client.listen(`${prefix}.*`)
+        const words = `pub ${prefix} --msgs ${messages} --clients ${clients} --multisubject --multisubjectmax ${subjects} ${random}`
+        await bench(nats, words)
+
+        const all = (await inbox.until(messages)).map(({subject}) => subject)
+        expect(new Set(all).size).toBe(Math.min(messages, subjects))
+        for (const subject of all) {
+          // As many digits as the number of subjects, as in the Go client.
+          const number = subject.slice(prefix.length + 1)
+          expect(number).toHaveLength(String(subjects).length)
+          expect(Number(number)).toBeLessThan(subjects)
+        }
       }
-    }
-  })
+    },
+  )
 
   test('have different subjects for each client if their number is unknown', async () => {
     const inbox = await client.listen('b.endless.*')
-    const words = 'pub b.endless --duration 1s --rate 100 --clients 4 --multisubject --multisubjectmax 1000'
+    const words =
+      'pub b.endless --duration 1s --rate 100 --clients 4 --multisubject --multisubjectmax 1000'
     const {run} = await bench(nats, words)
     const all = (await inbox.until(run.messages)).map(({subject}) => subject)
     expect(new Set(all).size).toBe(all.length)
@@ -117,7 +136,9 @@ describe('rates', () => {
 
   test('a missed rate causes a warning', async () => {
     const {result, stderr} = await bench(nats, 'pub b.rate --rate 1G --msgs 20000')
-    expect(result.warnings.join()).toContain('The target rate of 1,000,000,000 messages per second was not reached')
+    expect(result.warnings.join()).toContain(
+      'The target rate of 1,000,000,000 messages per second was not reached',
+    )
     expect(stderr).toContain('was not reached')
   })
 
@@ -136,8 +157,12 @@ describe('rates', () => {
 })
 
 test('very long times and low rates are accepted', async () => {
-  const long = await bench(nats, 'pub b.long --duration 1000y --idle-timeout 1000y --rate 50 --msgs 10')
+  const long = await bench(
+    nats,
+    'pub b.long --duration 1000y --idle-timeout 1000y --rate 50 --msgs 10',
+  )
   expect({code: long.code, messages: long.run.messages}).toEqual({code: 0, messages: 10})
+
   const slow = await bench(nats, 'pub b.slow --rate 2 --msgs 3 --idle-timeout 100ms --clients 3')
   expect({code: slow.code, messages: slow.run.messages}).toEqual({code: 0, messages: 3})
   const resting = await bench(nats, 'pub b.rest --sleep 400ms --msgs 3 --idle-timeout 100ms')
@@ -146,8 +171,12 @@ test('very long times and low rates are accepted', async () => {
 
 test('a warm-up does not count; the result contains all runs', async () => {
   await client.createStream('WARM', {subjects: ['warm']})
-  const {result} = await bench(nats, 'pub warm --warmup 200ms --rate 1000 --msgs 50 --repeat 3 --clients 2')
+  const {result} = await bench(
+    nats,
+    'pub warm --warmup 200ms --rate 1000 --msgs 50 --repeat 3 --clients 2',
+  )
   expect(result.runs.map(({messages}) => messages)).toEqual([50, 50, 50])
+
   const rates = result.runs.map(({rate}) => rate).sort((a, b) => a - b)
   expect(result.rate).toEqual({min: rates[0], median: rates[1], max: rates[2]})
   const {state} = await nats.json('stream info WARM')
@@ -159,6 +188,7 @@ test('prints the lines of the Go client', async () => {
   expect(code).toBe(0)
   expect(stdout).toMatch(/NATS Core NATS publisher .*msgs\/sec ~ /)
   const lines = stderr.trimEnd().split('\n')
+
   expect(lines).toEqual([
     expect.stringMatching(
       /^\d\d:\d\d:\d\d Starting Core NATS publisher benchmark \[clients=2, msg-size=128 B, msgs=10, /,
@@ -174,7 +204,10 @@ testRefusals('bench pub', [
   ['b --msgs 1.5', '--msgs'],
   ['b --msgs 1e300', '--msgs'],
   ['b --clients 0', '--clients'],
-  ['b --clients 10001', '--clients: "10001" is not a number of clients; give a whole number from 1 to 10000'],
+  [
+    'b --clients 10001',
+    '--clients: "10001" is not a number of clients; give a whole number from 1 to 10000',
+  ],
   ['b --size 0', '--size'],
   ['b --size abc', '--size'],
   ['b --size 1PB', '--size'],

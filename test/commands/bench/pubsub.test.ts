@@ -24,9 +24,11 @@ describe('counts', () => {
   })
 
   test('many subjects, several runs, a warm-up, headers', async () => {
-    const words = '--msgs 100 --multisubject --multisubjectmax 7 --repeat 2 --warmup 200ms -H A:1 --size 100'
+    const words =
+      '--msgs 100 --multisubject --multisubjectmax 7 --repeat 2 --warmup 200ms -H A:1 --size 100'
     const {result, code} = await bench(nats, `pubsub p.many ${words}`)
     expect(code).toBe(0)
+
     for (const run of result.runs) {
       expect(run).toMatchObject({messages: 100, lost: 0, duplicates: 0})
       expect(run.bytes).toBe(100 * (100 + 'NATS/1.0\r\nA: 1\r\n\r\n'.length))
@@ -37,7 +39,11 @@ describe('counts', () => {
     const other = setInterval(() => client.nc.publish('p.others', 'x'.repeat(128)), 1)
     const {run, code} = await bench(nats, 'pubsub p.others --msgs 200 --rate 1000')
     clearInterval(other)
-    expect({code, messages: run.messages, duplicates: run.duplicates}).toEqual({code: 0, messages: 200, duplicates: 0})
+    expect({code, messages: run.messages, duplicates: run.duplicates}).toEqual({
+      code: 0,
+      messages: 200,
+      duplicates: 0,
+    })
   })
 
   test('repeated messages count as duplicates', async () => {
@@ -46,10 +52,12 @@ describe('counts', () => {
         if (!msg.headers) client.nc.publish('p.twice', msg.data, {headers: marked})
       },
     })
+
     const {headers} = await import('@nats-io/nats-core')
     const marked = headers()
     marked.append('Copied', '1')
     await client.nc.flush()
+
     const {run} = await bench(nats, 'pubsub p.twice --msgs 100 --rate 200')
     copy.unsubscribe()
     expect(run).toMatchObject({messages: 100, lost: 0})
@@ -59,7 +67,8 @@ describe('counts', () => {
 
 test('publishers do not delay the subscribers in their thread', async () => {
   const {run} = await bench(nats, 'pubsub p.shared --msgs 2000 --rate 500 --subscribers 3')
-  // Delayed subscribers would receive most messages seconds later. A busy machine causes only milliseconds.
+  // Delayed subscribers would receive most messages seconds later. A busy machine causes only
+  // milliseconds.
   for (const {latency} of run.clients) expect(latency!.p50).toBeLessThan((run.seconds * 1e6) / 10)
 })
 

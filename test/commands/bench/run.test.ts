@@ -33,15 +33,21 @@ stages:
 
 describe('a dry run', () => {
   test('shows stages and jobs, from a file or stdin', async () => {
-    const {stdout, stderr, code} = await nats('bench run plan.yaml --dry-run', {cwd: folderWith(TWO)})
+    const {stdout, stderr, code} = await nats('bench run plan.yaml --dry-run', {
+      cwd: folderWith(TWO),
+    })
     expect({stderr, code}).toEqual({stderr: '', code: 0})
+
     const rows = stdout.split('\n').map((line) =>
       line
         .replaceAll(/[│╭╮╰╯├┤┬┴┼─]/g, ' ')
         .trim()
         .split(/\s{2,}/),
     )
-    expect(rows.filter((cells) => cells.length > 1 || cells[0] === 'two: 3 stages, 4 jobs')).toEqual([
+
+    expect(
+      rows.filter((cells) => cells.length > 1 || cells[0] === 'two: 3 stages, 4 jobs'),
+    ).toEqual([
       ['two: 3 stages, 4 jobs'],
       ['Stage', 'Job', 'Kind', 'On', 'Clients', 'Messages', 'Size', 'Rate', 'Duration'],
       ['sizes size=16', 'pub', 'pub', 'plan.a', '1', '100', '16 B'],
@@ -53,14 +59,19 @@ describe('a dry run', () => {
   })
 
   test('prints the plans with --json', async () => {
-    const plan = await nats.json('bench run plan.yaml --dry-run --stage mix', {cwd: folderWith(TWO)})
+    const plan = await nats.json('bench run plan.yaml --dry-run --stage mix', {
+      cwd: folderWith(TWO),
+    })
     expect(plan).toMatchObject({
       name: 'two',
       stages: [
         {
           name: 'mix',
           jobs: [
-            {name: 'pub', plan: {kind: 'pub', subject: 'plan.a', messages: 100, duration: 1500, clients: 1}},
+            {
+              name: 'pub',
+              plan: {kind: 'pub', subject: 'plan.a', messages: 100, duration: 1500, clients: 1},
+            },
             {name: 'other', plan: {kind: 'pub', subject: 'plan.b', messages: 1000, clients: 2}},
           ],
         },
@@ -71,7 +82,9 @@ describe('a dry run', () => {
   test('selects stages by name', async () => {
     const cwd = folderWith(TWO)
     const names = async (flags: string) =>
-      (await nats.json(`bench run plan.yaml --dry-run ${flags}`, {cwd})).stages.map(({name}: {name: string}) => name)
+      (await nats.json(`bench run plan.yaml --dry-run ${flags}`, {cwd})).stages.map(
+        ({name}: {name: string}) => name,
+      )
     expect(await names('--stage sizes')).toEqual(['sizes size=16', 'sizes size=1KiB'])
     expect(await names('--stage mix --stage "sizes size=1KiB"')).toEqual(['sizes size=1KiB', 'mix'])
   })
@@ -82,12 +95,18 @@ describe('an invalid plan', () => {
   testRefusals('bench run', [
     ['', "required argument 'plan' not provided"],
     [plan('{kind: pub}'), 'PLAN:1:28: a job of kind pub needs a subject'],
-    [plan('{kind: pub, subject: a, sise: 1}'), 'PLAN:1:52: a job has no "sise"; did you mean size?'],
+    [
+      plan('{kind: pub, subject: a, sise: 1}'),
+      'PLAN:1:52: a job has no "sise"; did you mean size?',
+    ],
     [plan('{kind: pub, subject: a, size: 1x}'), 'PLAN:1:58: size: "1x" is not a size'],
     [plan('{kind: pub, subject: a, clients: 0}'), 'PLAN:1:61: clients'],
     ["'{}'", 'PLAN:1:1: a plan needs stages'],
     ["'{'", 'PLAN:1:2: not YAML'],
-    [`${plan('{kind: pub, subject: a}')} --stage t`, '--stage: there is no stage "t"\nnats: hint: there are s'],
+    [
+      `${plan('{kind: pub, subject: a}')} --stage t`,
+      '--stage: there is no stage "t"\nnats: hint: there are s',
+    ],
   ])
 
   test('causes an error with all positions', async () => {
@@ -96,6 +115,7 @@ describe('an invalid plan', () => {
     )
     const {stderr, stdout, code} = await nats('bench run plan.yaml', {cwd})
     expect({stdout, code}).toEqual({stdout: '', code: 2})
+
     expect(stderr.split('\n')).toEqual([
       'nats: error: plan.yaml:4:15: kind: "pubb" is none; did you mean pub?',
       expect.stringMatching(/^plan.yaml:5:39: rate: "fast" is not /),
@@ -109,12 +129,19 @@ describe('an invalid plan', () => {
     await nats.fails('bench run nothere.yaml', 3, '"nothere.yaml": there is no such file', {cwd})
     await nats.fails('bench run .', 1, '"." is a folder', {cwd})
     await nats.fails('bench run /dev/zero', 1, '"/dev/zero" is ', {cwd})
-    await nats.fails('bench run plan.yaml', 2, 'plan.yaml:1:1: a plan is written as lines of NAME: VALUE', {cwd})
+
+    await nats.fails(
+      'bench run plan.yaml',
+      2,
+      'plan.yaml:1:1: a plan is written as lines of NAME: VALUE',
+      {cwd},
+    )
   })
 })
 
 /** The name of each result, and the messages of its runs. */
-const figures = (list: BenchmarkResult[]) => list.map(({name, runs}) => [name, runs.map(({messages}) => messages)])
+const figures = (list: BenchmarkResult[]) =>
+  list.map(({name, runs}) => [name, runs.map(({messages}) => messages)])
 
 /** Returns the results of a run, which may have warnings on a busy machine. */
 async function results(words: string, options?: Options): Promise<BenchmarkResult[]> {
@@ -130,8 +157,10 @@ describe('a run', () => {
     expect(stderr.replaceAll(/^[\d:]+ /gm, '')).toMatch(
       /^Stage 3 of 3: mix \(pub, other\)\nmix: pub: [\d,]+ msgs\/sec\nmix: other: [\d,]+ msgs\/sec\n/m,
     )
-    for (const name of ['sizes size=16: pub', 'sizes size=1KiB: pub', 'mix: pub', 'mix: other'])
+
+    for (const name of ['sizes size=16: pub', 'sizes size=1KiB: pub', 'mix: pub', 'mix: other']) {
       expect(stdout).toContain(name)
+    }
   })
 
   test('prints the results of all jobs with --json', async () => {
@@ -153,17 +182,20 @@ describe('a run', () => {
         {kind: pub, subject: plan.together, msgs: 300, repeat: 2},
         {kind: js pub sync, subject: plan.js, stream: TOGETHER, create: true, msgs: 50, repeat: 2}]}]}'`,
     )
+
     expect(figures(found)).toEqual([
       ['s: sub', [600]],
       ['s: pub', [300, 300]],
       ['s: js pub sync', [50, 50]],
     ])
+
     const times = found.slice(1).flatMap(({runs}) =>
       runs.map(({started, seconds}, i) => {
         const start = Date.parse(started)
         return {i, start, end: start + 1000 * seconds}
       }),
     )
+
     const [first, second] = [0, 1].map((i) => times.filter((time) => time.i === i))
     // Times have whole milliseconds.
     expect(Math.min(...second!.map(({start}) => start))).toBeGreaterThanOrEqual(
@@ -234,9 +266,15 @@ describe('a run', () => {
     )
     await published.until(10)
     running.kill('SIGINT')
+
     const {stdout, stderr, code} = await running.done
-    expect({stderr, code}).toEqual({stderr: expect.stringMatching(/^nats: error: interrupted$/m), code: 130})
-    expect(JSON.parse(stdout)).toMatchObject([{name: 'a: pub', incomplete: true, runs: [{interrupted: true}]}])
+    expect({stderr, code}).toEqual({
+      stderr: expect.stringMatching(/^nats: error: interrupted$/m),
+      code: 130,
+    })
+    expect(JSON.parse(stdout)).toMatchObject([
+      {name: 'a: pub', incomplete: true, runs: [{interrupted: true}]},
+    ])
   })
 
   test('asks before it purges a stream that no benchmark created', async () => {

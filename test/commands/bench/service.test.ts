@@ -34,8 +34,13 @@ describe('request', () => {
     expect(run).toMatchObject({messages: total, errors: 0, retries: 0})
     expect(run.latency).toMatchObject({of: 'request', count: total})
     server.running.kill('SIGINT')
+
     const served = await server.result()
-    expect({code: served.code, messages: served.run.messages, incomplete: served.result.incomplete}).toEqual({
+    expect({
+      code: served.code,
+      messages: served.run.messages,
+      incomplete: served.result.incomplete,
+    }).toEqual({
       code: 0,
       messages: total,
     })
@@ -44,8 +49,12 @@ describe('request', () => {
 
   test('--rate and --sleep limit the rate of requests', async () => {
     await serve('v.rate')
-    const {run, result} = await bench(nats, 'service request v.rate --rate 200 --msgs 200 --clients 2')
+    const {run, result} = await bench(
+      nats,
+      'service request v.rate --rate 200 --msgs 200 --clients 2',
+    )
     expectRate(run, 200, result)
+
     const slow = await bench(nats, 'service request v.rate --sleep 20ms --msgs 6')
     expect(slow.run.seconds).toBeGreaterThanOrEqual(0.12)
   })
@@ -73,14 +82,25 @@ describe('request', () => {
     fault.append('Nats-Service-Error-Code', '429')
     client.nc.subscribe('v.errors', {callback: (_, msg) => void msg.respond('', {headers: fault})})
     await client.nc.flush()
+
     const {run, code, stderr} = await bench(nats, 'service request v.errors --msgs 10 --clients 2')
-    expect({code, messages: run.messages, errors: run.errors}).toEqual({code: 9, messages: 0, errors: 10})
-    expect(run.error_messages).toEqual([{message: 'the service returned error 429 too much', count: 10}])
+    expect({code, messages: run.messages, errors: run.errors}).toEqual({
+      code: 9,
+      messages: 0,
+      errors: 10,
+    })
+    expect(run.error_messages).toEqual([
+      {message: 'the service returned error 429 too much', count: 10},
+    ])
     expect(stderr).toContain('10 messages failed: the service returned error 429 too much')
   })
 
   test('a request without responders fails', async () => {
-    const {stderr} = await nats.fails('bench service request v.nobody --msgs 5 --clients 2', 7, 'no responders')
+    const {stderr} = await nats.fails(
+      'bench service request v.nobody --msgs 5 --clients 2',
+      7,
+      'no responders',
+    )
     expect(stderr).toContain(
       'nats: hint: start a service on the subject first, for example with nats bench service serve',
     )
@@ -88,7 +108,11 @@ describe('request', () => {
 
   test('a silent service ends the run after the idle timeout', async () => {
     await client.listen('v.silent')
-    const {run, code, result} = await bench(nats, 'service request v.silent --msgs 5 --idle-timeout 500ms')
+    const {run, code, result} = await bench(
+      nats,
+      'service request v.silent --msgs 5 --idle-timeout 500ms',
+    )
+
     expect({code, messages: run.messages, incomplete: result.incomplete}).toEqual({
       code: 6,
       messages: 0,
@@ -102,7 +126,11 @@ describe('serve', () => {
     const server = await serve('v.share --msgs 500 --clients 4', 4)
     await bench(nats, 'service request v.share --msgs 500 --clients 3')
     const {run, code} = await server.result()
-    expect({code, messages: run.messages, bytes: run.bytes}).toEqual({code: 0, messages: 500, bytes: 500 * 128})
+    expect({code, messages: run.messages, bytes: run.bytes}).toEqual({
+      code: 0,
+      messages: 500,
+      bytes: 500 * 128,
+    })
     expect(counts(run).reduce((sum, count) => sum + count)).toBe(500)
   })
 
@@ -124,12 +152,15 @@ describe('serve', () => {
     expect(run.seconds).toBeGreaterThanOrEqual(0.09)
   })
 
-  test.each(['SIGINT', 'SIGTERM'] as const)('%s ends the command with exit code 0', async (signal) => {
-    const {running} = await serve(`v.${signal} --clients 2`, 2)
-    running.kill(signal)
-    const {code, stderr} = await running.done
-    expect({code, stderr}).toEqual({code: 0, stderr: ''})
-  })
+  test.each(['SIGINT', 'SIGTERM'] as const)(
+    '%s ends the command with exit code 0',
+    async (signal) => {
+      const {running} = await serve(`v.${signal} --clients 2`, 2)
+      running.kill(signal)
+      const {code, stderr} = await running.done
+      expect({code, stderr}).toEqual({code: 0, stderr: ''})
+    },
+  )
 
   test('an interruption before --msgs requests is a failure', async () => {
     const {running, result} = await serve('v.notdone --msgs 10')

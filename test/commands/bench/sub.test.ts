@@ -10,7 +10,10 @@ const server = await startServer({http: true})
 const {nats, url} = server
 const client = await connectTo(url)
 
-/** Starts `bench sub`, and waits until all its clients have subscribed. The first word is the subject. */
+/**
+ * Starts `bench sub`, and waits until all its clients have subscribed. The first word is the
+ * subject.
+ */
 async function listen(words: string, clients = 1): Promise<Running> {
   const running = nats.start(`bench sub ${words} --json`)
   const [subject] = words.split(' ')
@@ -44,6 +47,7 @@ describe('counts', () => {
       data: 'x',
       headers: [['A', '1']] as [string, string][],
     }))
+
     const resent = setInterval(() => client.publish(...all), 50)
     const {run, code} = await resultOf(running)
     clearInterval(resent)
@@ -84,7 +88,10 @@ test('a subscriber that misses messages ends after the idle timeout', async () =
 
 test('--duration ends the command without messages', async () => {
   const {run, code, result} = await bench(nats, 'sub s.nothing --duration 200ms')
-  expect({code, messages: run.messages, incomplete: result.incomplete}).toEqual({code: 0, messages: 0})
+  expect({code, messages: run.messages, incomplete: result.incomplete}).toEqual({
+    code: 0,
+    messages: 0,
+  })
 })
 
 test('an interruption reports the received messages', async () => {
@@ -92,6 +99,7 @@ test('an interruption reports the received messages', async () => {
   await client.publish(...Array.from({length: 30}, () => ({subject: 's.int', data: 'x'})))
   running.kill('SIGINT')
   const {run, result, code} = await resultOf(running)
+
   expect({code, incomplete: result.incomplete, interrupted: run.interrupted}).toEqual({
     code: 130,
     incomplete: true,

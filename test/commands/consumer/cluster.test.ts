@@ -12,7 +12,10 @@ const info = (name: string, stream = 'R3') => client.api(`CONSUMER.INFO.${stream
 const leaders = async (stream: string) => {
   const {consumers} = await client.api(`CONSUMER.LIST.${stream}`)
   return new Map<string, string>(
-    consumers.map(({name, cluster}: {name: string; cluster: {leader: string}}) => [name, cluster.leader]),
+    consumers.map(({name, cluster}: {name: string; cluster: {leader: string}}) => [
+      name,
+      cluster.leader,
+    ]),
   )
 }
 const leaderOf = async (name: string) => (await info(name)).cluster.leader as string
@@ -29,9 +32,12 @@ test('consumer info, report and find show the leader and the replicas', async ()
   expect(stdout).toMatch(/\nCluster Information:\n\n +Name: \S+\n +Raft Group: C-R3F-\w+\n/)
   expect(stdout).toContain(`Leader: ${leader} (`)
   expect(stdout.match(/Replica: \S+, current, (seen .* ago|not seen)/g)).toHaveLength(2)
+
   const report = await nats('consumer report R3 --leaders')
   expect(report.stdout).toContain(`${leader}*`)
-  expect(report.stdout).toMatch(new RegExp(`RAFT Leader Report[\\s\\S]*│ ${leader} +│ \\S+ +│ +1 │ \\*+`))
+  expect(report.stdout).toMatch(
+    new RegExp(`RAFT Leader Report[\\s\\S]*│ ${leader} +│ \\S+ +│ +1 │ \\*+`),
+  )
   expect((await nats(['consumer', 'find', 'R3', '--leader', leader])).stdout).toBe('SHOWN\n')
   expect((await nats('consumer find R3 --replicas 2')).stdout).toBe('')
   expect((await nats('consumer find R3 --replicas 3')).stdout).toBe('SHOWN\n')
@@ -53,9 +59,20 @@ test('consumer cluster step-down elects another leader', async () => {
   expect(code).toBe(0)
 
   const preferred = serverOtherThan(after)
-  expect((await nats(['consumer', 'c', 'elect', 'R3', 'STEP', '--preferred', preferred])).code).toBe(0)
+  expect(
+    (await nats(['consumer', 'c', 'elect', 'R3', 'STEP', '--preferred', preferred])).code,
+  ).toBe(0)
   expect(await leaderOf('STEP')).toBe(preferred)
-  const again = await nats(['consumer', 'cluster', 'step-down', 'R3', 'STEP', '--preferred', preferred])
+
+  const again = await nats([
+    'consumer',
+    'cluster',
+    'step-down',
+    'R3',
+    'STEP',
+    '--preferred',
+    preferred,
+  ])
   expect(again.stderr).toContain(`preferred server "${preferred}" is already leader (10005)`)
   expect(again.code).toBe(1)
   expect((await nats('consumer cluster step-down R3 NONE')).code).toBe(3)
@@ -67,6 +84,7 @@ test('consumer cluster balance distributes the leaders', async () => {
   for (const name of names) {
     await create(name, {}, 'BAL')
     const move = {placement: {preferred: servers[0]!.name}}
+
     // Repeat the request, because there is no response while the consumer has no leader.
     await until(async () => {
       const leader = (await leaders('BAL')).get(name)
@@ -75,15 +93,19 @@ test('consumer cluster balance distributes the leaders', async () => {
       return false
     })
   }
+
   const {stdout, stderr, code} = await nats('consumer cluster balance BAL')
   expect(stderr).toMatch(
     /step down for consumer 'B\d'\. New preferred leader is \S+\.\n.* Successful step down for consumer 'B\d'\n/,
   )
   expect({stdout, code}).toEqual({stdout: 'Balanced 2 consumers on BAL\n', code: 0})
   expect(new Set((await leaders('BAL')).values()).size).toBe(3)
+
   const again = await nats('consumer cluster balance BAL --json')
   expect(JSON.parse(again.stdout)).toEqual({balanced: [], failed: []})
-  expect((await nats('consumer cluster balance BAL --push')).stdout).toBe('Balanced 0 consumers on BAL\n')
+  expect((await nats('consumer cluster balance BAL --push')).stdout).toBe(
+    'Balanced 0 consumers on BAL\n',
+  )
 })
 
 test('consumer next continues when the leader changes, and when it is killed', async () => {

@@ -19,20 +19,32 @@ await client.storeNumbers('many.x', 20_000)
 test('next receives many messages with few requests, in order, and acknowledges all of them', async () => {
   await create('MANY', 'ALL')
   let requests = 0
-  const tap = client.nc.subscribe('$JS.API.CONSUMER.MSG.NEXT.MANY.ALL', {callback: () => void requests++})
+  const tap = client.nc.subscribe('$JS.API.CONSUMER.MSG.NEXT.MANY.ALL', {
+    callback: () => void requests++,
+  })
   const {stdout, code} = await nats('consumer next MANY ALL --count 20000 --raw')
   expect(stdout).toBe(numbers(20_000))
   expect(code).toBe(0)
-  expect(await info('MANY', 'ALL')).toMatchObject({num_ack_pending: 0, ack_floor: {stream_seq: 20_000}})
+  expect(await info('MANY', 'ALL')).toMatchObject({
+    num_ack_pending: 0,
+    ack_floor: {stream_seq: 20_000},
+  })
   await client.nc.flush()
   expect(requests).toBeLessThan(20)
   tap.unsubscribe()
 })
 
 test('next waits for messages within the limits of the consumer', async () => {
-  await create('ORDERS', 'LIMITS', {max_batch: 2, max_expires: 100e6, max_bytes: 500, max_waiting: 1})
+  await create('ORDERS', 'LIMITS', {
+    max_batch: 2,
+    max_expires: 100e6,
+    max_bytes: 500,
+    max_waiting: 1,
+  })
+
   const late = nats('consumer next ORDERS LIMITS --raw --count 13 --timeout 30s')
   await until(async () => (await info('ORDERS', 'LIMITS')).num_pending === 0)
+
   // Long enough for several pull requests to expire: `max_expires` is 100 ms.
   await new Promise((resolve) => setTimeout(resolve, 300))
   await client.store([{subject: 'orders.late', body: 'late'}])
@@ -72,9 +84,12 @@ test('next ends when the stream is deleted', async () => {
 test('next continues after its reader paused for longer than the timeout', async () => {
   await create('MANY', 'PAUSED')
   const count = '--count 12000 --json --timeout 1s'
-  const {stdout, stderr} = await nats.shell(`nats consumer next MANY PAUSED ${count} | { sleep 3; wc -l; }`, {
-    env: {NATS_URL: url},
-  })
+  const {stdout, stderr} = await nats.shell(
+    `nats consumer next MANY PAUSED ${count} | { sleep 3; wc -l; }`,
+    {
+      env: {NATS_URL: url},
+    },
+  )
   expect({lines: stdout.trim(), stderr}).toEqual({lines: '12000', stderr: ''})
   await until(async () => (await info('MANY', 'PAUSED')).num_ack_pending === 0)
 })
@@ -105,6 +120,7 @@ test('next continues after the server was restarted', async () => {
     stream_name: 'KEPT',
     config: {durable_name: 'C', name: 'C', ack_policy: 'explicit'},
   })
+
   const running = own.nats.start('consumer next KEPT C --count 200 --raw')
   await running.waitFor('stdout', /\n99\n/)
   await own.restart()
@@ -117,11 +133,15 @@ test('next continues after the server was restarted', async () => {
       ),
   )
   await first.storeNumbers('kept.x', 100, 100)
+
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(200))
   expect(code).toBe(0)
   expect(stderr).not.toBe('')
-  expect(await first.api('CONSUMER.INFO.KEPT.C')).toMatchObject({num_ack_pending: 0, ack_floor: {stream_seq: 200}})
+  expect(await first.api('CONSUMER.INFO.KEPT.C')).toMatchObject({
+    num_ack_pending: 0,
+    ack_floor: {stream_seq: 200},
+  })
 })
 
 test('next reports missing permissions', async () => {
@@ -132,11 +152,14 @@ test('next reports missing permissions', async () => {
       {user: noack, password: p, permissions: {publish: {deny: ["$JS.ACK.>"]}}}
       {user: nopull, password: p, permissions: {publish: {deny: ["$JS.API.CONSUMER.MSG.>"]}}}
     ]}}`
+
   const {port} = await startServer({config, jetstream: true})
-  const as = (user: string, ...args: string[]) => program(['-s', `nats://${user}:p@127.0.0.1:${port}`, ...args])
+  const as = (user: string, ...args: string[]) =>
+    program(['-s', `nats://${user}:p@127.0.0.1:${port}`, ...args])
   expect((await as('all', 'stream', 'add', 'S', '--subjects', 's.x', '--defaults')).code).toBe(0)
   expect((await as('all', 'consumer', 'add', 'S', 'C', '--pull', '--defaults')).code).toBe(0)
   expect((await as('all', 'request', 's.x', 'body')).code).toBe(0)
+
   const pull = await as('nopull', 'consumer', 'next', 'S', 'C')
   expect(pull.stderr).toContain('not permitted to publish to "$JS.API.CONSUMER.MSG.NEXT.S.C"')
   expect(pull).toMatchObject({stdout: '', code: 4})
@@ -151,14 +174,17 @@ test.each(['2.9', '2.10'] as const)('consumers work with server %s', async (vers
   const older = await connectTo(url)
   await older.createStream('OLD')
   await older.storeNumbers('old.x', 6000)
+
   const add = await nats('consumer add OLD C --pull --defaults')
   expect(add.code).toBe(0)
   const taken = await nats('consumer next OLD C --count 6000 --raw')
   expect(taken).toMatchObject({stdout: numbers(6000), stderr: '', code: 0})
+
   const {ack_floor} = await older.api('CONSUMER.INFO.OLD.C')
   expect(ack_floor.stream_seq).toBe(6000)
   expect((await nats('consumer edit OLD C --max-deliver 4 -f')).code).toBe(0)
   expect((await older.api('CONSUMER.INFO.OLD.C')).config.max_deliver).toBe(4)
+
   const waiting = nats.start('consumer next OLD C --timeout 20s')
   await until(async () => (await older.api('CONSUMER.INFO.OLD.C')).num_waiting === 1)
   await older.api('CONSUMER.DELETE.OLD.C')
@@ -171,19 +197,31 @@ test('sub prints the messages of a push consumer until it is interrupted', async
   const running = nats.start('consumer sub MANY PUSH --raw')
   await running.waitFor('stdout', /\n19999\n/)
   running.kill('SIGINT')
+
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(20_000))
   expect(stderr).toContain('Subscribing to push.many: messages are acknowledged within 30s')
   expect(code).toBe(0)
-  expect(await info('MANY', 'PUSH')).toMatchObject({num_ack_pending: 0, ack_floor: {stream_seq: 20_000}})
+  expect(await info('MANY', 'PUSH')).toMatchObject({
+    num_ack_pending: 0,
+    ack_floor: {stream_seq: 20_000},
+  })
 })
 
 test('sub joins the queue group of a consumer, and ends when the consumer is deleted', async () => {
-  await create('ORDERS', 'GROUP', {deliver_subject: 'push.group', deliver_group: 'dg', filter_subject: 'orders.new'})
+  await create('ORDERS', 'GROUP', {
+    deliver_subject: 'push.group',
+    deliver_group: 'dg',
+    filter_subject: 'orders.new',
+  })
+
   const running = nats.start('consumer sub ORDERS GROUP --json')
   await running.waitFor('stdout', (text) => text.split('\n').length > 12)
   const sequences = running.stdout().trimEnd().split('\n')
-  expect(sequences.map((line) => JSON.parse(line).sequence)).toEqual(Array.from({length: 12}, (_, i) => i + 1))
+  expect(sequences.map((line) => JSON.parse(line).sequence)).toEqual(
+    Array.from({length: 12}, (_, i) => i + 1),
+  )
+
   const bound = await nats('consumer info ORDERS GROUP')
   expect(bound.stdout).toContain('Active Interest: Active using Queue Group dg\n')
   await client.api('CONSUMER.DELETE.ORDERS.GROUP')

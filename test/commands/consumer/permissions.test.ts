@@ -4,7 +4,9 @@ import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 // Deny requests for information about streams and consumers, which most commands do not need.
-const permissions = {publish: {deny: ['$JS.API.STREAM.INFO.>', '$JS.API.CONSUMER.INFO.>', '$JS.API.STREAM.NAMES']}}
+const permissions = {
+  publish: {deny: ['$JS.API.STREAM.INFO.>', '$JS.API.CONSUMER.INFO.>', '$JS.API.STREAM.NAMES']},
+}
 const users = [
   {user: 'admin', password: 'p'},
   {user: 'strict', password: 'p', permissions},
@@ -16,11 +18,12 @@ const client = await connectTo(`nats://admin:p@127.0.0.1:${port}`)
 await client.createStream('S')
 await client.createStream('EMPTY')
 await client.createStream('OPEN')
-for (const stream of ['S', 'OPEN'])
+for (const stream of ['S', 'OPEN']) {
   await client.api(`CONSUMER.CREATE.${stream}.C`, {
     stream_name: stream,
     config: {name: 'C', durable_name: 'C', ack_policy: 'explicit'},
   })
+}
 
 test('consumer ls -A names the streams whose consumers are not shown', async () => {
   expect(await nats('consumer ls -A --names --user some --password p')).toMatchObject({
@@ -28,7 +31,11 @@ test('consumer ls -A names the streams whose consumers are not shown', async () 
     stderr: expect.stringContaining('you are not permitted to list the consumers of S'),
     code: 9,
   })
-  await nats.fails('consumer ls -A --user none --password p', 4, 'not permitted to publish to "$JS.API.CONSUMER.LIST.')
+  await nats.fails(
+    'consumer ls -A --user none --password p',
+    4,
+    'not permitted to publish to "$JS.API.CONSUMER.LIST.',
+  )
 })
 
 test.each([
@@ -40,9 +47,12 @@ test.each([
   ['consumer pause S C 1h --force', expect.stringContaining('Paused S > C until')],
   ['consumer rm S C --force', ''],
   ['stream rm EMPTY --force', ''],
-])('%s needs no permission to read information about streams and consumers', async (line, stdout) => {
-  expect(await nats(`${line} --user strict --password p`)).toMatchObject({stdout, code: 0})
-})
+])(
+  '%s needs no permission to read information about streams and consumers',
+  async (line, stdout) => {
+    expect(await nats(`${line} --user strict --password p`)).toMatchObject({stdout, code: 0})
+  },
+)
 
 test('a user without permission to read is still asked for confirmation', async () => {
   await nats.fails('stream rm S --user strict --password p', 2, 'Really delete Stream S?"')

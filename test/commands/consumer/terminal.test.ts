@@ -18,6 +18,7 @@ async function answer(args: string[], dialogue: [question: RegExp, keys: string]
     seen = terminal.stdout().length
     terminal.write(keys)
   }
+
   return terminal.done
 }
 
@@ -51,6 +52,7 @@ describe('consumer add asks', () => {
     )
     expect(code).toBe(0)
     expect(stdout).not.toContain('KV_BUCKET')
+
     expect(await configOf('WC1')).toMatchObject({
       durable_name: 'WC1',
       deliver_policy: 'all',
@@ -78,6 +80,7 @@ describe('consumer add asks', () => {
       ],
     )
     expect(code).toBe(0)
+
     expect(await configOf('WC2')).toMatchObject({
       deliver_subject: 'push.target',
       opt_start_seq: 5,
@@ -90,7 +93,18 @@ describe('consumer add asks', () => {
 
   test('only for settings not given as flags, and again after an invalid answer', async () => {
     const {code} = await answer(
-      ['add', 'ORDERS', 'WC3', '--pull', '--ack', 'none', '--replay', 'instant', '--filter', 'orders.x'],
+      [
+        'add',
+        'ORDERS',
+        'WC3',
+        '--pull',
+        '--ack',
+        'none',
+        '--replay',
+        'instant',
+        '--filter',
+        'orders.x',
+      ],
       [
         [/Start policy/, `soon${ENTER}`],
         [/"soon" is no place to start/, `\b\b\b\blast${ENTER}`],
@@ -131,7 +145,11 @@ describe('at a terminal', () => {
     )
     expect(edited.stdout).toContain('+ max_deliver: 9')
     expect(edited.code).toBe(1)
-    const removed = await answer(['rm', 'ORDERS', 'WC1'], [[/Really delete Consumer ORDERS > WC1/, ENTER]])
+
+    const removed = await answer(
+      ['rm', 'ORDERS', 'WC1'],
+      [[/Really delete Consumer ORDERS > WC1/, ENTER]],
+    )
     expect(removed.code).toBe(1)
     expect(await configOf('WC1')).toMatchObject({max_deliver: 4})
   })
@@ -162,13 +180,21 @@ describe('at a terminal', () => {
     const terminal = open(['graph', 'ORDERS', 'WC1'], 80, 30)
     await terminal.waitFor('stdout', /Consumer Statistics for ORDERS > WC1/)
     await client.storeNumbers('orders.a', 300)
+
     // The axis of the graph ends at 400, because 300 messages are pending.
     await terminal.waitFor('stdout', /400\.00 ┤[\s\S]*Messages Pending\r/)
     terminal.write('\u0003')
     const {code, stdout} = await terminal.done
     expect(code).toBe(0)
-    for (const caption of ['Messages Pending Acks', 'Messages Acknowledged / second', 'Messages Delivered / second'])
+
+    for (const caption of [
+      'Messages Pending Acks',
+      'Messages Acknowledged / second',
+      'Messages Delivered / second',
+    ]) {
       expect(stdout).toContain(caption)
+    }
+
     const frame = stdout.slice(stdout.lastIndexOf('\u001b[H')).split('\r\n')
     expect(frame.length).toBeLessThanOrEqual(30)
   })

@@ -30,9 +30,22 @@ test('several context add at the same time keep the settings of all', async () =
 
 test('a context of an unreachable server can be selected, and --connect reports it', async () => {
   const store = new Store()
-  const {stdout, code} = await store.context(['add', 'dead', '--server', NOWHERE, '--select', '--json'])
-  expect(JSON.parse(stdout)).toMatchObject({name: 'dead', selected: true, connection: {ok: false, exitCode: 5}})
+  const {stdout, code} = await store.context([
+    'add',
+    'dead',
+    '--server',
+    NOWHERE,
+    '--select',
+    '--json',
+  ])
+
+  expect(JSON.parse(stdout)).toMatchObject({
+    name: 'dead',
+    selected: true,
+    connection: {ok: false, exitCode: 5},
+  })
   expect(code).toBe(0)
+
   const shown = await store.context(['info', '--connect'])
   expect(shown.stdout).toMatch(/ {3}Connection: .*127\.0\.0\.1:/)
   expect(shown.stderr).toContain('nats context explain')
@@ -60,7 +73,11 @@ test('--embed saves credentials, a JWT and its seed, which connect without their
   const {config, user} = operatorAuth()
   const {jwt, seed, creds} = user()
   const {url} = await startServer({config})
-  const files = [await secretFile('u.jwt', jwt), await secretFile('u.seed', seed), await secretFile('u.creds', creds)]
+  const files = [
+    await secretFile('u.jwt', jwt),
+    await secretFile('u.seed', seed),
+    await secretFile('u.creds', creds),
+  ]
 
   const store = new Store()
   await store.succeed(['add', 'file', '-s', url, '--creds', files[2]!])
@@ -69,7 +86,10 @@ test('--embed saves credentials, a JWT and its seed, which connect without their
   await store.succeed(['add', 'jwt', '-s', url, '--jwt', files[0]!, '--seed', files[1]!, '--embed'])
   await store.succeed(['add', 'creds', '-s', url, '--creds', files[2]!, '--embed'])
   for (const file of files) rmSync(file)
-  expect(await store.succeed(['validate', '--connect'])).toMatch(/Connection: OK\n.*Connection: OK\n/s)
+  expect(await store.succeed(['validate', '--connect'])).toMatch(
+    /Connection: OK\n.*Connection: OK\n/s,
+  )
+
   for (const words of [['ls', '--json'], ['validate'], ['info', 'jwt', '--json']]) {
     const stdout = await store.succeed(words)
     expect(stdout).not.toContain(seed)
@@ -80,18 +100,22 @@ test('--embed saves credentials, a JWT and its seed, which connect without their
 test.each([
   ['', []],
   ['sed -i s/first/FIRST/ "$1";', ['nats-edit-']],
-])('a signal during context edit (%j) ends the editor too, and keeps only changed text', async (work, left) => {
-  const store = new Store()
-  store.put('one', '{"description": "first one"}')
-  mkdirSync(join(store.home, 'tmp'))
-  const env = {EDITOR: `${work} echo open; exec tail -f`, TMPDIR: join(store.home, 'tmp')}
-  const editing = nats.start('context edit one', {home: store.home, env})
-  await editing.waitFor('stdout', /open\n/)
-  editing.kill('SIGTERM')
-  // `done` waits until all processes with this stdout have ended, including the editor.
-  const {code, stderr} = await editing.done
-  expect(code).toBe(143)
-  expect(readdirSync(join(store.home, 'tmp')).map((name) => name.slice(0, 10))).toEqual(left)
-  expect(/the edited text is kept in/.test(stderr)).toBe(left.length > 0)
-  expect(store.saved('one').description).toBe('first one')
-})
+])(
+  'a signal during context edit (%j) ends the editor too, and keeps only changed text',
+  async (work, left) => {
+    const store = new Store()
+    store.put('one', '{"description": "first one"}')
+    mkdirSync(join(store.home, 'tmp'))
+    const env = {EDITOR: `${work} echo open; exec tail -f`, TMPDIR: join(store.home, 'tmp')}
+    const editing = nats.start('context edit one', {home: store.home, env})
+    await editing.waitFor('stdout', /open\n/)
+    editing.kill('SIGTERM')
+
+    // `done` waits until all processes with this stdout have ended, including the editor.
+    const {code, stderr} = await editing.done
+    expect(code).toBe(143)
+    expect(readdirSync(join(store.home, 'tmp')).map((name) => name.slice(0, 10))).toEqual(left)
+    expect(/the edited text is kept in/.test(stderr)).toBe(left.length > 0)
+    expect(store.saved('one').description).toBe('first one')
+  },
+)

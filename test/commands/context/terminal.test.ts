@@ -42,6 +42,7 @@ test('Ctrl+C in the list selects nothing', async () => {
   const terminal = open(store, ['select'])
   await terminal.waitFor('stdout', /gamma/)
   terminal.write('\u0003')
+
   const {code, stdout} = await terminal.done
   expect(code).toBe(130)
   expect(stdout).not.toContain('fault of nats')
@@ -68,6 +69,7 @@ test('context edit offers to edit invalid text again', async () => {
     editor,
     'if grep -q "^user: : x" "$1"; then sed -i "s/^user:.*/user: x/" "$1"; else sed -i "s/^user:.*/user: : x/" "$1"; fi\n',
   )
+
   const terminal = open(store, ['edit', 'alpha'], {EDITOR: `sh ${editor}`})
   await terminal.waitFor('stdout', /Edit again\?/)
   terminal.write(ENTER)
@@ -77,9 +79,13 @@ test('context edit offers to edit invalid text again', async () => {
 
 test('context edit keeps invalid text that is not edited again', async () => {
   const store = storeOfThree()
-  const terminal = open(store, ['edit', 'alpha'], {EDITOR: 'sed -i "s/^user:.*/user: : x/"', TMPDIR: store.home})
+  const terminal = open(store, ['edit', 'alpha'], {
+    EDITOR: 'sed -i "s/^user:.*/user: : x/"',
+    TMPDIR: store.home,
+  })
   await terminal.waitFor('stdout', /Edit again\?/)
   terminal.write(`n${ENTER}`)
+
   const {stdout, code} = await terminal.done
   expect(code).toBe(1)
   const kept = stdout.match(/the edited text is kept in (\S+)/)![1]!

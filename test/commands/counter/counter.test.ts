@@ -7,7 +7,12 @@ import {startLeafNode, startServer, type TestServer} from '../../support/servers
 
 let server: TestServer
 let client: Client
-const counters = (subjects: string[], more = {}) => ({subjects, allow_msg_counter: true, allow_direct: true, ...more})
+const counters = (subjects: string[], more = {}) => ({
+  subjects,
+  allow_msg_counter: true,
+  allow_direct: true,
+  ...more,
+})
 
 beforeAll(async () => {
   const users: Record<string, Permissions> = {
@@ -15,7 +20,10 @@ beforeAll(async () => {
     nowrite: {publish: {deny: ['ctr.>']}},
     noget: {publish: {deny: ['$JS.API.STREAM.MSG.GET.>']}},
   }
-  const config = passwordAuth(Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})))
+
+  const config = passwordAuth(
+    Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})),
+  )
   server = await startServer({jetstream: true, config})
   client = await connectTo(`nats://admin:p@127.0.0.1:${server.port}`)
   await client.createStream('CTR', counters(['ctr.>']))
@@ -29,20 +37,29 @@ const printed = async (line: string | string[]) => {
 }
 
 test('8 increments at the same time print 8 totals', async () => {
-  const totals = await Promise.all(Array.from({length: 8}, () => printed('counter increment ctr.many 1')))
+  const totals = await Promise.all(
+    Array.from({length: 8}, () => printed('counter increment ctr.many 1')),
+  )
   expect(totals.map(Number).sort((a, b) => a - b)).toEqual(Array.from({length: 8}, (_, i) => i + 1))
 })
 
 test('an increment without a response is not sent again, because it may have been counted', async () => {
   await client.createStream('SILENT', counters(['silent.>'], {no_ack: true}))
-  const {stderr} = await nats.fails('counter increment silent.a 1 --timeout 1s', 6, 'it may or may not be stored')
+  const {stderr} = await nats.fails(
+    'counter increment silent.a 1 --timeout 1s',
+    6,
+    'it may or may not be stored',
+  )
   expect(stderr).toContain('check what is stored: nats counter get silent.a')
+
   const {message} = await client.api('STREAM.MSG.GET.SILENT', {last_by_subj: 'silent.a'})
   expect(Buffer.from(message.data, 'base64').toString()).toBe('{"val":"1"}')
 })
 
 testRefusals('counter increment', [
-  ...['1.5', 'x', '0x10', '1_000', '--5'].map((value) => [['ctr.a', '--', value], `invalid value "${value}"`] as const),
+  ...['1.5', 'x', '0x10', '1_000', '--5'].map(
+    (value) => [['ctr.a', '--', value], `invalid value "${value}"`] as const,
+  ),
   [['ctr.*', '1'], 'subject "ctr.*" has a wildcard'],
   [['ctr.a*', '1'], 'subject "ctr.a*" has a wildcard within a token'],
   [['ctr.a b', '1'], 'contains white space'],
@@ -59,8 +76,9 @@ test('errors name the subject that is not permitted', async () => {
 test.each(['2.9', '2.10'] as const)('counters need a newer server than %s', async (version) => {
   const old = await startServer({jetstream: true, version})
   await old.nats('stream add CTR --subjects ctr --defaults')
-  for (const line of ['counter get ctr', 'counter increment ctr 1', 'counter list --stream CTR'])
+  for (const line of ['counter get ctr', 'counter increment ctr 1', 'counter list --stream CTR']) {
     await old.nats.fails(line, 1, 'is too old for: counters (2.12.0)')
+  }
 })
 
 test('counters need JetStream', async () => {

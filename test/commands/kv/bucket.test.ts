@@ -19,6 +19,7 @@ test('kv add accepts a bucket of another client with the same settings', async (
   const kvm = new Kvm(client.nc)
   await kvm.create('THEIRS', {history: 3, ttl: 30_000, markerTTL: 5000, description: 'd'})
   await kvm.create('THEIRMIRROR', {mirror: {name: 'THEIRS'}})
+
   // The Go client also sets a duplicate window for mirrors.
   await client.api('STREAM.CREATE.KV_GOMIRROR', {
     name: 'KV_GOMIRROR',
@@ -31,12 +32,15 @@ test('kv add accepts a bucket of another client with the same settings', async (
     allow_rollup_hdrs: true,
     allow_direct: true,
   })
+
   for (const line of [
     'THEIRS --history 3 --ttl 30s --marker-ttl 5s --description d',
     'THEIRMIRROR --mirror THEIRS',
     'GOMIRROR --mirror THEIRS',
-  ])
+  ]) {
     expect(await nats(`kv add ${line}`), line).toMatchObject({stderr: '', code: 0})
+  }
+
   expect(await configOf('THEIRS')).toMatchObject({deny_delete: false})
   expect((await nats.json('kv add OURMIRROR --mirror THEIRS')).config.duplicate_window).toBe(0)
   await nats.fails('kv add THEIRMIRROR --mirror CFG', 8, 'with other settings: mirror.name\n')
@@ -51,13 +55,22 @@ testRefusals('kv add', [
   [['X', '--history', 'x'], '--history: "x" is not from 1 to 64'],
   [['X', '--ttl=-1h'], '--ttl: "-1h" is not a duration'],
   [['X', '--ttl', '10'], '--ttl: "10" is not a duration'],
-  [['X', '--max-value-size', '3G'], '--max-value-size: 3221225472 bytes are more than the server can limit'],
+  [
+    ['X', '--max-value-size', '3G'],
+    '--max-value-size: 3221225472 bytes are more than the server can limit',
+  ],
   [['X', '--max-bucket-size', '1X'], '--max-bucket-size: "1X" is not a size'],
   [['X', '--max-bucket-size=-5'], '--max-bucket-size: "-5" is not a size'],
   [['X', '--metadata', 'novalue'], '--metadata: "novalue" is not KEY=VALUE'],
   [['X', '--storage', 'disk'], '--storage'],
-  [['X', '--republish-source', '>'], '--republish-source and --republish-destination must be used together'],
-  [['X', '--republish-headers'], '--republish-source and --republish-destination must be used together'],
+  [
+    ['X', '--republish-source', '>'],
+    '--republish-source and --republish-destination must be used together',
+  ],
+  [
+    ['X', '--republish-headers'],
+    '--republish-source and --republish-destination must be used together',
+  ],
   [['X', '--mirror', 'A', '--source', 'B'], '--mirror and --source contradict each other'],
   [['X', '--mirror-domain', 'hub'], '--mirror-domain needs --mirror'],
   [['X', '--mirror', 'a.b'], '"a.b" is not a valid bucket name'],
@@ -74,10 +87,15 @@ test('kv edit sends nothing when nothing changes', async () => {
 })
 
 test('nats and other clients read the same settings of a bucket', async () => {
-  const kv = await new Kvm(client.nc).create('OTHER', {history: 3, ttl: 60_000, description: 'theirs'})
+  const kv = await new Kvm(client.nc).create('OTHER', {
+    history: 3,
+    ttl: 60_000,
+    description: 'theirs',
+  })
   expect((await nats('kv edit OTHER --description ours')).stdout).toContain('Maximum Age: 1m0s\n')
   expect(await kv.status()).toMatchObject({history: 3, ttl: 60_000, description: 'ours'})
   await nats('kv add OURS --history 4 --ttl 1h --max-value-size 10')
+
   const ours = await new Kvm(client.nc).open('OURS')
   expect(await ours.status()).toMatchObject({history: 4, ttl: 3_600_000, maxValueSize: 10})
 })
@@ -88,6 +106,7 @@ test('kv del asks in a terminal, and no is the default', async () => {
   await asked.waitFor('stdout', /Delete bucket ASK \(0 keys\)\?/)
   asked.write('\r')
   expect((await asked.done).code).toBe(1)
+
   const again = nats.inTerminal('kv del ASK')
   await again.waitFor('stdout', /Delete bucket ASK \(0 keys\)\?/)
   again.write('y\r')
@@ -104,10 +123,23 @@ test('kv info offers the buckets in a terminal', async () => {
 })
 
 test('unreachable buckets are reported, but no other streams', async () => {
-  const answer = {total: 3, offset: 0, limit: 256, streams: [], missing: ['ORDERS', 'KV_AWAY', 'OBJ_AWAY']}
-  client.nc.subscribe('AWAY.STREAM.LIST', {callback: (_, request) => void request.respond(JSON.stringify(answer))})
+  const answer = {
+    total: 3,
+    offset: 0,
+    limit: 256,
+    streams: [],
+    missing: ['ORDERS', 'KV_AWAY', 'OBJ_AWAY'],
+  }
+  client.nc.subscribe('AWAY.STREAM.LIST', {
+    callback: (_, request) => void request.respond(JSON.stringify(answer)),
+  })
   await client.nc.flush()
-  const {stdout, stderr} = await nats.fails('kv ls --js-api-prefix AWAY', 9, 'AWAY cannot be reached')
+
+  const {stdout, stderr} = await nats.fails(
+    'kv ls --js-api-prefix AWAY',
+    9,
+    'AWAY cannot be reached',
+  )
   expect(stdout).toBe('')
   expect(stderr).not.toMatch(/ORDERS|OBJ_/)
 })
@@ -128,22 +160,38 @@ test('features that older servers lack are reported', async () => {
 test.each([
   ['newest', '2.10'],
   ['2.10', 'newest'],
-] as const)('features depend on the servers of the domain: hub %s, leaf node %s', async (hubVersion, leafVersion) => {
-  const [port] = await freePorts(1)
-  const start = (domain: string, version: typeof hubVersion, leafnodes: string) =>
-    startServer({jetstream: true, version, config: `jetstream { domain: ${domain} }\nleafnodes { ${leafnodes} }`})
-  const hub = await start('hub', hubVersion, `port: ${port}`)
-  const leaf = await start('leaf', leafVersion, `remotes: [{url: "nats-leaf://127.0.0.1:${port}"}]`)
-  await until(() => /Leafnode connection created/.test(hub.log()))
-  await until(async () => (await hub.nats('account info --js-domain leaf')).code === 0)
+] as const)(
+  'features depend on the servers of the domain: hub %s, leaf node %s',
+  async (hubVersion, leafVersion) => {
+    const [port] = await freePorts(1)
+    const start = (domain: string, version: typeof hubVersion, leafnodes: string) =>
+      startServer({
+        jetstream: true,
+        version,
+        config: `jetstream { domain: ${domain} }\nleafnodes { ${leafnodes} }`,
+      })
 
-  const [older, newer] = hubVersion === '2.10' ? ['hub', 'leaf'] : ['leaf', 'hub']
-  for (const server of [hub, leaf]) {
-    await server.nats.fails(`kv add OLD --marker-ttl 1m --js-domain ${older}`, 1, 'too old for: --marker-ttl (2.11.0)')
-    const {config} = await server.nats.json(`kv add NEW --marker-ttl 1m --js-domain ${newer}`)
-    expect(config).toMatchObject({allow_msg_ttl: true, subject_delete_marker_ttl: 60_000_000_000})
-  }
-})
+    const hub = await start('hub', hubVersion, `port: ${port}`)
+    const leaf = await start(
+      'leaf',
+      leafVersion,
+      `remotes: [{url: "nats-leaf://127.0.0.1:${port}"}]`,
+    )
+    await until(() => /Leafnode connection created/.test(hub.log()))
+    await until(async () => (await hub.nats('account info --js-domain leaf')).code === 0)
+
+    const [older, newer] = hubVersion === '2.10' ? ['hub', 'leaf'] : ['leaf', 'hub']
+    for (const server of [hub, leaf]) {
+      await server.nats.fails(
+        `kv add OLD --marker-ttl 1m --js-domain ${older}`,
+        1,
+        'too old for: --marker-ttl (2.11.0)',
+      )
+      const {config} = await server.nats.json(`kv add NEW --marker-ttl 1m --js-domain ${newer}`)
+      expect(config).toMatchObject({allow_msg_ttl: true, subject_delete_marker_ttl: 60_000_000_000})
+    }
+  },
+)
 
 test('a setting that the server ignores is an error, and no bucket is left', async () => {
   const requests: string[] = []
@@ -158,15 +206,20 @@ test('a setting that the server ignores is an error, and no bucket is left', asy
   answer('STREAM.CREATE.*', {config: {name: 'KV_D'}, did_create: true})
   answer('STREAM.DELETE.*', {success: true})
   await client.nc.flush()
+
   const line = 'kv add D --marker-ttl 1m --js-api-prefix DROPS'
   await nats.fails(line, 1, 'could not create Stream: the server ignored --marker-ttl')
   expect(requests).toEqual(['DROPS.INFO', 'DROPS.STREAM.CREATE.KV_D', 'DROPS.STREAM.DELETE.KV_D'])
 })
 
 test('the duplicate window is no longer than the server allows', async () => {
-  const limited = await startServer({jetstream: true, config: 'jetstream { limits: { duplicate_window: "30s" } }'})
-  for (const line of ['kv add B', 'kv add S --source B', 'object add B'])
+  const limited = await startServer({
+    jetstream: true,
+    config: 'jetstream { limits: { duplicate_window: "30s" } }',
+  })
+  for (const line of ['kv add B', 'kv add S --source B', 'object add B']) {
     expect((await limited.nats.json(line)).config.duplicate_window, line).toBe(30e9)
+  }
 })
 
 test('edit asks on a terminal before it deletes values', async () => {

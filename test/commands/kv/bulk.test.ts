@@ -5,8 +5,8 @@ import {type Nats, nats as program} from '../../support/run/cli.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {startLeafNode, startServer, type TestServer} from '../../support/servers/server.ts'
 
-// Commands that read or write many keys: while connections are lost, while other clients write, and with mirrors, other
-// domains and older servers.
+// Commands that read or write many keys: while connections are lost, while other clients write, and
+// with mirrors, other domains and older servers.
 
 const lines = (text: string) => text.split('\n').slice(0, -1)
 const objects = (text: string) => lines(text).map((line) => JSON.parse(line))
@@ -17,10 +17,13 @@ let client: Client
 beforeAll(async () => {
   server = await startServer({jetstream: true})
   client = await connectTo(server.url)
+
   const value = 'x'.repeat(8192)
   for (const name of ['CUT', 'CUT2']) {
     await createBucket(name)
-    await client.store(keysOf(1500).map((key) => ({subject: `$KV.${name}.${key}`, body: `${key}${value}`})))
+    await client.store(
+      keysOf(1500).map((key) => ({subject: `$KV.${name}.${key}`, body: `${key}${value}`})),
+    )
   }
 })
 const nats = program.on(() => server.url)
@@ -49,7 +52,10 @@ test.each([
 
 test('kv diff compares all keys although the connection is lost', async () => {
   const cutter = await startDisconnectingProxy(server, {bytes: 5_000_000, times: 2})
-  const {stdout, stderr, code} = await nats('kv diff CUT CUT2', {env: {NATS_URL: cutter.url}, timeout: 100_000})
+  const {stdout, stderr, code} = await nats('kv diff CUT CUT2', {
+    env: {NATS_URL: cutter.url},
+    timeout: 100_000,
+  })
   expect({stdout, code, cuts: cutter.cuts()}).toEqual({stdout: '', code: 0, cuts: 2})
   expect(stderr).toContain('1,500 keys the same')
 })
@@ -64,11 +70,19 @@ test('kv import stores each key once although the connection is lost', async () 
     stdin: input.join(''),
   })
   expect({code, cuts: cutter.cuts(), stderr}).toMatchObject({code: 0, cuts: 3})
-  expect((await client.api('STREAM.INFO.KV_INTO')).state).toMatchObject({messages: 10_000, num_subjects: 10_000})
+  expect((await client.api('STREAM.INFO.KV_INTO')).state).toMatchObject({
+    messages: 10_000,
+    num_subjects: 10_000,
+  })
 })
 
 /** Overwrites keys as fast as possible while `work` runs. */
-async function whileWriting(client: Client, bucket: string, keys: string[], work: () => Promise<void>): Promise<void> {
+async function whileWriting(
+  client: Client,
+  bucket: string,
+  keys: string[],
+  work: () => Promise<void>,
+): Promise<void> {
   let over = false
   const writing = (async () => {
     for (let i = 0; !over; i++) {
@@ -92,9 +106,15 @@ test.each([
     await client.store(keys.map((key) => ({subject: `$KV.${name}.${key}`, body: '0'})))
     const sorted = [...keys, 'other'].sort()
     await client.store([{subject: `$KV.${name}.other`}])
+
     await whileWriting(client, name, keys, async () => {
       const listed = await nats(`kv ls ${name}`)
-      expect({...listed, stdout: lines(listed.stdout).sort()}).toMatchObject({stdout: sorted, stderr: '', code: 0})
+      expect({...listed, stdout: lines(listed.stdout).sort()}).toMatchObject({
+        stdout: sorted,
+        stderr: '',
+        code: 0,
+      })
+
       const exported = objects((await nats(`kv export ${name}`)).stdout)
       expect(exported.map(({key}) => key).sort()).toEqual(sorted)
     })
@@ -110,6 +130,7 @@ test('kv ls lists the remaining keys while others are deleted', async () => {
   for (let i = 0; i < 3000 && !listing.hasEnded; i += 2) await kv.purge(`k${i}`)
   const {stdout, code} = await listing.done
   expect(code).toBe(0)
+
   const odd = keysOf(3000).filter((_, i) => i % 2 === 1)
   expect(lines(stdout)).toEqual(expect.arrayContaining(odd))
   expect(new Set(lines(stdout)).size).toBe(lines(stdout).length)
@@ -119,18 +140,27 @@ test('kv ls lists the remaining keys while others are deleted', async () => {
 async function expectKeys(run: Nats, bucket: string, keys: string[], flags = ''): Promise<void> {
   const read = async (line: string) => {
     const {stdout, stderr, code} = await run(`kv ${line} ${flags}`)
-    expect({stderr: stderr.replace(/.* (Exported|the same,) .*\n/, ''), code}, line).toEqual({stderr: '', code: 0})
+    expect({stderr: stderr.replace(/.* (Exported|the same,) .*\n/, ''), code}, line).toEqual({
+      stderr: '',
+      code: 0,
+    })
     return stdout
   }
+
   expect(lines(await read(`ls ${bucket}`)).sort()).toEqual(keys)
-  expect(lines(await read(`ls ${bucket} a.*`))).toEqual(keys.filter((key) => /^a\.[^.]*$/.test(key)))
-  for (const line of [`get ${bucket} >`, `export ${bucket}`, `export ${bucket} --history`])
+  expect(lines(await read(`ls ${bucket} a.*`))).toEqual(
+    keys.filter((key) => /^a\.[^.]*$/.test(key)),
+  )
+
+  for (const line of [`get ${bucket} >`, `export ${bucket}`, `export ${bucket} --history`]) {
     expect(
       objects(await read(`${line} --json`))
         .map(({key}) => key)
         .sort(),
       line,
     ).toEqual(keys)
+  }
+
   const watching = run.start(`kv watch ${bucket} --json ${flags}`)
   await until(() => watching.hasEnded || lines(watching.stdout()).length === keys.length)
   watching.kill('SIGINT')
@@ -154,14 +184,18 @@ test('kv commands read mirrors with another name, a filter or a subject transfor
   await mirror('COPY', {})
   await mirror('PART', {filter_subject: '$KV.ORIGIN.a.>'})
   await mirror('RENAMED', {subject_transforms: [{src: '$KV.ORIGIN.>', dest: '$KV.RENAMED.>'}]})
+
   for (const [name, keys] of [
     ['COPY', ['a.b', 'a.c', 'd']],
     ['PART', ['a.b', 'a.c']],
     ['RENAMED', ['a.b', 'a.c', 'd']],
   ] as const) {
-    await until(async () => (await client.api(`STREAM.INFO.KV_${name}`)).state.messages === keys.length)
+    await until(
+      async () => (await client.api(`STREAM.INFO.KV_${name}`)).state.messages === keys.length,
+    )
     await expectKeys(nats, name, [...keys])
   }
+
   expect((await nats('kv import COPY', {stdin: '{"key":"new","value":"v"}\n'})).code).toBe(0)
   expect((await nats('kv get ORIGIN new --raw')).stdout).toBe('v')
 })
@@ -171,12 +205,14 @@ test('kv commands read a bucket of another domain with flags, and through a mirr
   const [hubClient, leafClient] = await Promise.all([connectTo(hub.url), connectTo(leaf.url)])
   await hubClient.createStream('KV_CFG', {subjects: ['$KV.CFG.>'], max_msgs_per_subject: 1})
   await hubClient.store(['a.b', 'd'].map((key) => ({subject: `$KV.CFG.${key}`, body: key})))
+
   for (const flags of ['--js-domain hub', '--js-api-prefix $JS.hub.API']) {
     await expectKeys(leaf.nats, 'CFG', ['a.b', 'd'], flags)
     const stdin = '{"key":"d","value":"imported"}\n'
     expect((await leaf.nats(`kv import CFG ${flags}`, {stdin})).code).toBe(0)
     expect((await hub.nats('kv get CFG d --raw')).stdout).toBe('imported')
   }
+
   const external = {api: '$JS.hub.API', deliver: ''}
   await leafClient.createStream('KV_CFG', {
     subjects: undefined,
@@ -194,17 +230,26 @@ test.each(['2.9', '2.10'] as const)(
   async (version) => {
     const old = await startServer({jetstream: true, version})
     const client = await connectTo(old.url)
-    for (const name of ['OLD', 'OLD2'])
+    for (const name of ['OLD', 'OLD2']) {
       await client.createStream(`KV_${name}`, {
         subjects: [`$KV.${name}.>`],
         max_msgs_per_subject: 5,
         allow_rollup_hdrs: true,
       })
+    }
+
     const stdin = ['a.b', 'a.c', 'd'].map((key) => `{"key":"${key}","value":"${key}"}\n`).join('')
-    expect((await old.nats('kv import OLD', {stdin: `${stdin}{"key":"d","operation":"PURGE"}\n`})).code).toBe(0)
+    expect(
+      (await old.nats('kv import OLD', {stdin: `${stdin}{"key":"d","operation":"PURGE"}\n`})).code,
+    ).toBe(0)
     expect((await old.nats('kv ls OLD')).stdout).toBe('a.b\na.c\n')
-    expect(objects((await old.nats('kv export OLD d a.c x')).stdout).map(({key}) => key)).toEqual(['a.c'])
-    expect(objects((await old.nats('kv get OLD a.* --json')).stdout).map(({value}) => value)).toEqual(['a.b', 'a.c'])
+    expect(objects((await old.nats('kv export OLD d a.c x')).stdout).map(({key}) => key)).toEqual([
+      'a.c',
+    ])
+    expect(
+      objects((await old.nats('kv get OLD a.* --json')).stdout).map(({value}) => value),
+    ).toEqual(['a.b', 'a.c'])
+
     const copy = await old.nats.shell('nats kv export OLD --history | nats kv import OLD2')
     expect(copy.stdout).toBe('Stored 3 entries in OLD2\n')
     expect(await old.nats('kv diff OLD OLD2')).toMatchObject({stdout: '', code: 0})

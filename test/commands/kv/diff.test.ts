@@ -30,6 +30,7 @@ test('kv diff compares buckets of two contexts; connection flags apply to a buck
   const home = temporaryFolder()
   mkdirSync(join(home, '.config/nats/context'), {recursive: true})
   writeFileSync(join(home, '.config/nats/context/prod.json'), JSON.stringify({url: second.url}))
+
   const {stdout, stderr, code} = await nats(`kv diff -s ${server.url} E prod/E`, {home})
   expect({stdout, code}).toEqual({stdout: 'only in prod/E: there\nonly in E: here\n', code: 10})
   expect(stderr).toContain('1 key the same')

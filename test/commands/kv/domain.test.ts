@@ -13,6 +13,7 @@ test.each(['--js-domain hub', '--js-api-prefix $JS.hub.API'])(
     const {revision} = await nats.json(`kv put CFG k v ${flags}`)
     expect((await hubBucket.get('k'))?.revision).toBe(revision)
     expect((await nats(`kv get CFG k --raw ${flags}`)).stdout).toBe('v')
+
     for (const line of [
       `update CFG k w ${revision}`,
       'history CFG k',
@@ -20,8 +21,10 @@ test.each(['--js-domain hub', '--js-api-prefix $JS.hub.API'])(
       'purge CFG k --force',
       'create CFG k x',
       'purge CFG > --force',
-    ])
+    ]) {
       expect((await nats(`kv ${line} ${flags}`)).code, line).toBe(0)
+    }
+
     await nats.fails('kv get CFG k', 3, 'bucket not found: CFG')
   },
 )

@@ -11,7 +11,8 @@ import {startServer, type TestServer} from '../../support/servers/server.ts'
 const lines = (text: string) => text.split('\n').slice(0, -1)
 const objects = (text: string) => lines(text).map((line) => JSON.parse(line))
 const entry = (key: string, value = 'v') => `${JSON.stringify({key, value})}\n`
-const entriesOf = (count: number, value = 'v') => Array.from({length: count}, (_, i) => entry(`k${i}`, value)).join('')
+const entriesOf = (count: number, value = 'v') =>
+  Array.from({length: count}, (_, i) => entry(`k${i}`, value)).join('')
 
 let server: TestServer
 let client: Client
@@ -23,7 +24,9 @@ beforeAll(async () => {
 })
 const nats = program.on(() => server.url)
 const values = async (bucket: string) =>
-  Object.fromEntries(objects((await nats(`kv export ${bucket}`)).stdout).map(({key, value}) => [key, value]))
+  Object.fromEntries(
+    objects((await nats(`kv export ${bucket}`)).stdout).map(({key, value}) => [key, value]),
+  )
 
 test('kv import of 10,000 entries stores all that it reports', async () => {
   await kvm.create('MANY')
@@ -47,8 +50,19 @@ test('kv import --skip-existing keeps 998 of 1000 values, and creates deleted ke
   await nats('kv import SKIP', {stdin: entriesOf(1000, 'old')})
   for (const key of ['k2', 'k999']) await kv.delete(key)
   const {stdout, code} = await nats('kv import SKIP --skip-existing', {stdin: entriesOf(1010)})
-  expect({stdout, code}).toEqual({stdout: 'Stored 12 entries in SKIP, skipped 998 that have a value\n', code: 0})
-  expect(await values('SKIP')).toMatchObject({k1: 'old', k2: 'v', k998: 'old', k999: 'v', k1000: 'v', k1009: 'v'})
+  expect({stdout, code}).toEqual({
+    stdout: 'Stored 12 entries in SKIP, skipped 998 that have a value\n',
+    code: 0,
+  })
+
+  expect(await values('SKIP')).toMatchObject({
+    k1: 'old',
+    k2: 'v',
+    k998: 'old',
+    k999: 'v',
+    k1000: 'v',
+    k1009: 'v',
+  })
 })
 
 test('kv import stops when the bucket is full, and reports the line to continue from', async () => {
@@ -58,11 +72,16 @@ test('kv import stops when the bucket is full, and reports the line to continue 
     max_bytes: 100_000,
     discard: 'new',
   })
+
   const {stdout, stderr, code} = await nats('kv import FULL --json', {stdin: entriesOf(20_000)})
   const result = JSON.parse(stdout)
-  expect({code, stderr}).toEqual({code: 9, stderr: expect.stringContaining('maximum bytes exceeded')})
+  expect({code, stderr}).toEqual({
+    code: 9,
+    stderr: expect.stringContaining('maximum bytes exceeded'),
+  })
   expect(stderr).toContain(`--from-line ${result.next_line} goes on there`)
   expect((await client.api('STREAM.INFO.KV_FULL')).state.messages).toBe(result.stored)
+
   const stored = new Set(Object.keys(await values('FULL')))
   for (let i = 0; i < result.next_line - 1; i++) expect(stored.has(`k${i}`)).toBe(true)
 })
@@ -72,10 +91,13 @@ test('an interrupted kv import reports the stored entries and the line to contin
   const importing = nats.start('kv import INT', {stdin: entriesOf(50)})
   await until(async () => (await client.api('STREAM.INFO.KV_INT')).state.messages === 50)
   importing.kill('SIGINT')
+
   expect(await importing.done).toMatchObject({
     code: 130,
     stdout: '',
-    stderr: expect.stringContaining('All lines before 51 are done, 50 entries stored: --from-line 51 goes on there'),
+    stderr: expect.stringContaining(
+      'All lines before 51 are done, 50 entries stored: --from-line 51 goes on there',
+    ),
   })
 })
 
@@ -86,10 +108,12 @@ test.each([1, 5])(
     const client = await connectTo(own.url)
     const limits = {max_msgs_per_subject: history}
     await client.createStream('KV_R', {subjects: ['$KV.R.>'], ...limits})
+
     const importing = own.nats.start('kv import R', {stdin: entriesOf(12_000), timeout: 100_000})
     importing.child.stdin!.end()
     await until(async () => (await client.api('STREAM.INFO.KV_R')).state.messages > 100)
     await own.restart()
+
     const {stdout, code} = await importing.done
     expect({stdout, code}).toEqual({stdout: 'Stored 12,000 entries in R\n', code: 0})
     const {state} = await client.api('STREAM.INFO.KV_R')

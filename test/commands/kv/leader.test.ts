@@ -19,8 +19,12 @@ test('kv ls lists each key once while all are overwritten', async () => {
   await client.createStream('KV_LIST', {subjects: ['$KV.LIST.>'], ...replicated(1)})
   const subjects = Array.from({length: 2000}, (_, i) => `$KV.LIST.k${i}`)
   await client.store(subjects.map((subject) => ({subject, body: '0'})))
+
   const listing = cluster.nats.start('kv ls LIST')
-  while (!listing.hasEnded) await client.store(subjects.slice(0, 500).map((subject) => ({subject, body: '1'})))
+  while (!listing.hasEnded) {
+    await client.store(subjects.slice(0, 500).map((subject) => ({subject, body: '1'})))
+  }
+
   const {stdout} = await listing.done
   const keys = subjects.map((subject) => subject.slice('$KV.LIST.'.length))
   expect(stdout.trim().split('\n').sort()).toEqual(keys.sort())
@@ -32,10 +36,12 @@ test('kv import continues with another leader', async () => {
   const importing = cluster.nats.start('kv import IMPORT', {stdin, timeout: 100_000})
   importing.child.stdin!.end()
   await until(async () => (await client.api('STREAM.INFO.KV_IMPORT')).state.messages > 100)
+
   const leader = await leaderOf('IMPORT')
   await leader.kill()
   const {stdout, stderr, code} = await importing.done
   expect({stdout, code}, stderr).toEqual({stdout: 'Stored 8,000 entries in IMPORT\n', code: 0})
+
   const state = () => client.api('STREAM.INFO.KV_IMPORT').then((info) => info.state.num_subjects)
   await until(async () => (await state().catch(() => 0)) === 8000)
   await leader.restart()
@@ -47,15 +53,19 @@ test('kv watch continues with another leader', async () => {
   const watching = cluster.nats.start('kv watch WATCH --json', {timeout: 90_000})
   await watching.waitFor('stdout', /\n/)
   await (await leaderOf('WATCH')).kill()
+
   let last = 0
   await until(async () => {
-    const answer = await client.nc.request('$KV.WATCH.k', 'after', {timeout: 2000}).catch(() => undefined)
+    const answer = await client.nc
+      .request('$KV.WATCH.k', 'after', {timeout: 2000})
+      .catch(() => undefined)
     last = answer?.json<{seq?: number}>().seq ?? last
     return last > 10
   })
   await watching.waitFor('stdout', new RegExp(`"revision":${last},`))
   watching.kill('SIGINT')
   expect((await watching.done).code).toBe(0)
+
   const all = revisions((await cluster.nats('kv export WATCH --history')).stdout)
   expect(revisions(watching.stdout())).toEqual(all)
 })

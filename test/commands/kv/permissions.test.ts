@@ -20,7 +20,9 @@ let port: number
 const as = (user: string) => nats.on(() => `nats://${user}:p@127.0.0.1:${port}`)
 
 beforeAll(async () => {
-  const config = passwordAuth(Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})))
+  const config = passwordAuth(
+    Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})),
+  )
   ;({port} = await startServer({jetstream: true, config}))
   await as('admin').each(['kv add B --history 5', 'kv put B k 1', 'kv put B k 2'])
 })
@@ -44,10 +46,13 @@ test.each([
   ['kv get B > --json', expect.stringContaining('"k"')],
   ['kv export B', expect.stringContaining('"k"')],
   ['kv diff B B', ''],
-])('without the permission to read the configuration of the bucket, %s works with a warning', async (line, stdout) => {
-  const stderr = expect.stringContaining('$JS.API.STREAM.INFO.KV_B')
-  expect(await as('noinfo')(line)).toMatchObject({stdout, stderr, code: 0})
-})
+])(
+  'without the permission to read the configuration of the bucket, %s works with a warning',
+  async (line, stdout) => {
+    const stderr = expect.stringContaining('$JS.API.STREAM.INFO.KV_B')
+    expect(await as('noinfo')(line)).toMatchObject({stdout, stderr, code: 0})
+  },
+)
 
 test.each(['noinfo', 'noget'])('%s can watch', async (user) => {
   const watching = as(user).start('kv watch B')
@@ -78,6 +83,11 @@ test.each([
 
 test('kv import without the permission to write reports that nothing is stored', async () => {
   const stdin = Array.from({length: 100}, (_, i) => `{"key":"k${i}","value":"v"}\n`).join('')
-  const {stderr} = await as('nowrite').fails('kv import B', 4, 'not permitted to publish to "$KV.B.k', {stdin})
+  const {stderr} = await as('nowrite').fails(
+    'kv import B',
+    4,
+    'not permitted to publish to "$KV.B.k',
+    {stdin},
+  )
   expect(stderr).toContain('No line is done, 0 entries stored: --from-line 1 goes on there')
 })

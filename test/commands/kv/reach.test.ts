@@ -26,7 +26,10 @@ const nats = program.on(() => server.url)
 test('kv history prints all entries although the connection is lost twice', async () => {
   const kv = await kvm.create('LINK', {history: 1})
   const value = 'x'.repeat(32_768)
-  await client.store(Array.from({length: 400}, (_, i) => ({subject: `$KV.LINK.k${i}`, body: `${i}${value}`})))
+  await client.store(
+    Array.from({length: 400}, (_, i) => ({subject: `$KV.LINK.k${i}`, body: `${i}${value}`})),
+  )
+
   const cutter = await startDisconnectingProxy(server, {bytes: 5_000_000, times: 2})
   const {stdout, stderr, code} = await nats('kv history LINK > --json', {
     env: {NATS_URL: cutter.url},
@@ -34,7 +37,9 @@ test('kv history prints all entries although the connection is lost twice', asyn
   })
   expect({code, cuts: cutter.cuts()}).toEqual({code: 0, cuts: 2})
   expect(stderr).toContain('Reading goes on after sequence')
-  expect(lines(stdout).map(({revision}) => revision)).toEqual(Array.from({length: 400}, (_, i) => i + 1))
+  expect(lines(stdout).map(({revision}) => revision)).toEqual(
+    Array.from({length: 400}, (_, i) => i + 1),
+  )
   await kv.destroy()
 })
 
@@ -45,6 +50,7 @@ test('kv revert writes nothing if the key changes during the prompt', async () =
   await reverting.waitFor('stdout', /Really revert to revision 1/)
   await kv.put('k', 'three')
   reverting.write('y\r')
+
   const {stdout, code} = await reverting.done
   expect(code).toBe(8)
   expect(stdout).toContain('wrong revision: RACE > k is at revision 3, not at 2')
@@ -55,8 +61,16 @@ test('current values come from the leader, never from a replica that may be behi
   for (const value of ['one', 'two']) await kv.put('k', value)
   await kv.delete('gone')
   const asked = await client.listen('$JS.API.DIRECT.GET.>')
-  for (const line of ['get LAGGING k', 'update LAGGING k three 2', 'revert LAGGING k 1 -f', 'create LAGGING gone v'])
+
+  for (const line of [
+    'get LAGGING k',
+    'update LAGGING k three 2',
+    'revert LAGGING k 1 -f',
+    'create LAGGING gone v',
+  ]) {
     expect((await nats(`kv ${line}`)).code, line).toBe(0)
+  }
+
   await nats('kv edit-value LAGGING k', {env: {EDITOR: 'true'}})
   await client.nc.flush()
   expect(asked.messages).toEqual([])
@@ -76,23 +90,37 @@ test('kv compact keeps values that are written meanwhile', async () => {
 test('kv commands read and write a mirror with another name, a filter or a subject transform', async () => {
   const origin = await kvm.create('ORIGIN', {history: 5})
   await origin.put('a.k', '1')
-  const mirror = {max_msgs_per_subject: 5, allow_direct: true, mirror_direct: true, allow_rollup_hdrs: true}
-  await client.createStream('KV_COPY', {subjects: undefined, ...mirror, mirror: {name: 'KV_ORIGIN'}})
+  const mirror = {
+    max_msgs_per_subject: 5,
+    allow_direct: true,
+    mirror_direct: true,
+    allow_rollup_hdrs: true,
+  }
+
+  await client.createStream('KV_COPY', {
+    subjects: undefined,
+    ...mirror,
+    mirror: {name: 'KV_ORIGIN'},
+  })
+
   await client.createStream('KV_PART', {
     subjects: undefined,
     ...mirror,
     mirror: {name: 'KV_ORIGIN', filter_subject: '$KV.ORIGIN.a.>'},
   })
+
   const transforms = [{src: '$KV.ORIGIN.>', dest: '$KV.RENAMED.>'}]
   await client.createStream('KV_RENAMED', {
     subjects: undefined,
     ...mirror,
     mirror: {name: 'KV_ORIGIN', subject_transforms: transforms},
   })
+
   for (const bucket of ['COPY', 'PART', 'RENAMED']) {
     const value = async () => (await nats(`kv get ${bucket} a.k --raw`)).stdout
     await until(async () => (await value()) === '1')
     const {revision} = await nats.json(`kv put ${bucket} a.k ${bucket}`)
+
     // The mirror also responds to direct gets for its origin, possibly with an older value.
     expect(await nats.json('kv get ORIGIN a.k')).toMatchObject({revision, value: bucket})
     await until(async () => (await value()) === bucket)
@@ -101,6 +129,7 @@ test('kv commands read and write a mirror with another name, a filter or a subje
       value: bucket,
     })
     await nats.fails(`kv create ${bucket} a.k x`, 8, 'key exists')
+
     await nats.fails(
       `kv purge ${bucket} > -f`,
       1,

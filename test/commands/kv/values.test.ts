@@ -59,7 +59,9 @@ testRefusals('kv ls', [
 ])
 testRefusals('kv update', [[['B', 'k', 'v', 'x'], 'revision: "x" is not a sequence']])
 testRefusals('kv compact', [[[], 'bucket']])
-testRefusals('kv purge', [[['B', 'a.>', '--ttl', '5s', '--force'], '--ttl is for the marker of one key']])
+testRefusals('kv purge', [
+  [['B', 'a.>', '--ttl', '5s', '--force'], '--ttl is for the marker of one key'],
+])
 
 test('kv create succeeds once after each deletion', async () => {
   const {name, kv} = await createBucket(64)
@@ -67,9 +69,16 @@ test('kv create succeeds once after each deletion', async () => {
   let wins = 0
   const creators = Array.from({length: 8}, async (_, i) => {
     const {code, stderr} = await nats(`kv create ${name} life ${i}`)
-    if (code === 0) wins++
-    else expect({code, stderr}).toEqual({code: 8, stderr: expect.stringContaining(`key exists: ${name} > life is at`)})
+    if (code === 0) {
+      wins++
+    } else {
+      expect({code, stderr}).toEqual({
+        code: 8,
+        stderr: expect.stringContaining(`key exists: ${name} > life is at`),
+      })
+    }
   })
+
   const deleters = Array.from({length: 3}, () => kv.delete('life'))
   await Promise.all([...creators, ...deleters])
   const entries = (await nats(`kv history ${name} life --json`)).stdout
@@ -77,12 +86,15 @@ test('kv create succeeds once after each deletion', async () => {
     .split('\n')
     .map((line) => JSON.parse(line))
   expect(entries.filter(({operation}) => operation === 'PUT')).toHaveLength(wins + 1)
-  for (const [i, {operation}] of entries.entries())
+
+  for (const [i, {operation}] of entries.entries()) {
     if (operation === 'PUT' && i > 0) expect(entries[i - 1].operation).toBe('DELETE')
+  }
 })
 
 test('kv create retries if the leader refuses it because another write is being replicated', async () => {
-  // Simulates a leader that is replicating another write: it refuses new ones, but still returns the previous entry.
+  // Simulates a leader that is replicating another write: it refuses new ones, but still returns
+  // the previous entry.
   const marker = {subject: '$KV.R.k', seq: 3, time: new Date().toISOString()}
   const hdrs = Buffer.from('NATS/1.0\r\nKV-Operation: DEL\r\n\r\n').toString('base64')
   const expected: string[] = []
@@ -97,19 +109,28 @@ test('kv create retries if the leader refuses it because another write is being 
     },
   }
   client.nc.subscribe('RACE.>', {
-    callback: (_, msg) => void msg.respond(JSON.stringify(answers[msg.subject.slice(5)]!(msg.headers))),
+    callback: (_, msg) =>
+      void msg.respond(JSON.stringify(answers[msg.subject.slice(5)]!(msg.headers))),
   })
   await client.nc.flush()
   expect(await nats.json('kv create R k v --js-api-prefix RACE')).toMatchObject({revision: 5})
   expect(expected).toEqual(['0', '3', '3'])
-  await nats.fails('kv update R k v 2 --js-api-prefix RACE', 8, 'wrong revision: R > k is at revision 3, not at 2')
+
+  await nats.fails(
+    'kv update R k v 2 --js-api-prefix RACE',
+    8,
+    'wrong revision: R > k is at revision 3, not at 2',
+  )
 })
 
 test('one of 8 clients that update the same revision succeeds', async () => {
   const {name, kv} = await createBucket(5)
   const revision = await kv.put('u', '0')
   const codes = await Promise.all(
-    Array.from({length: 8}, async (_, i) => (await nats(`kv update ${name} u ${i} ${revision}`)).code),
+    Array.from(
+      {length: 8},
+      async (_, i) => (await nats(`kv update ${name} u ${i} ${revision}`)).code,
+    ),
   )
   expect(codes.sort()).toEqual([0, ...Array.from({length: 7}, () => 8)])
 })
@@ -132,6 +153,7 @@ test('kv put reads a value from the terminal, and can be interrupted', async () 
   putting.write('typed\n\u0004')
   expect((await putting.done).code).toBe(0)
   expect((await kv.get('k'))?.string()).toBe('typed\n')
+
   const other = nats.inTerminal(`kv put ${name} other`)
   await other.waitFor('stdout', /Ctrl-D ends it/)
   other.write('\u0003')

@@ -54,6 +54,7 @@ test('kv watch shows the newest value of each key, then changes until interrupte
   await kv.delete('new')
   await watching.waitFor('stdout', /DELETE W > new/)
   watching.kill('SIGTERM')
+
   const {stdout, stderr, code} = await watching.done
   expect({stderr, code}).toEqual({stderr: '', code: 0})
   expect(withoutTimes(stdout)).toBe(
@@ -72,9 +73,15 @@ test('kv watch shows the history, values from a revision, no deletions, or some 
   expect(await shown('kv watch H --revision 4', /PURGE/)).toBe(
     '[TIME] PUT H > d: gone\n[TIME] DELETE H > d\n[TIME] PURGE H > p\n',
   )
-  expect(await shown('kv watch H --no-deletes', /x y\n/)).toBe('[TIME] PUT H > a: 2\n[TIME] PUT H > b.c: x y\n')
-  expect(await shown('kv watch H b.* a', /x y\n/)).toBe('[TIME] PUT H > a: 2\n[TIME] PUT H > b.c: x y\n')
-  expect(await shown('kv watch H b.* *.c p', /PURGE/)).toBe('[TIME] PUT H > b.c: x y\n[TIME] PURGE H > p\n')
+  expect(await shown('kv watch H --no-deletes', /x y\n/)).toBe(
+    '[TIME] PUT H > a: 2\n[TIME] PUT H > b.c: x y\n',
+  )
+  expect(await shown('kv watch H b.* a', /x y\n/)).toBe(
+    '[TIME] PUT H > a: 2\n[TIME] PUT H > b.c: x y\n',
+  )
+  expect(await shown('kv watch H b.* *.c p', /PURGE/)).toBe(
+    '[TIME] PUT H > b.c: x y\n[TIME] PURGE H > p\n',
+  )
 })
 
 test('kv watch --json prints one entry per line, with any value', async () => {
@@ -82,6 +89,7 @@ test('kv watch --json prints one entry per line, with any value', async () => {
   await kv.put('a', 'one\ntwo')
   await kv.put('b', Uint8Array.of(0xff))
   await kv.delete('c')
+
   expect(objects(await shown('kv watch J --json', /DELETE/))).toEqual([
     {
       bucket: 'J',
@@ -107,16 +115,20 @@ test('kv watch --updates shows only changes, also expired keys', async () => {
   }
   await client.createStream('KV_TT', stream)
   await client.store([{subject: '$KV.TT.old', body: 'x'}])
-  const [text, json] = [nats.start('kv watch TT --updates'), nats.start('kv watch TT --updates --json')]
+
+  const text = nats.start('kv watch TT --updates')
+  const json = nats.start('kv watch TT --updates --json')
   await until(async () => (await consumers('TT')) === 2)
   const block = headers()
   block.set('Nats-TTL', '1s')
   await client.nc.request('$KV.TT.wk', 'v', {headers: block, timeout: 10_000})
+
   for (const watching of [text, json]) {
     await watching.waitFor('stdout', /PURGE/)
     watching.kill('SIGINT')
     expect((await watching.done).code).toBe(0)
   }
+
   expect(withoutTimes(text.stdout())).toBe('[TIME] PUT TT > wk: v\n[TIME] PURGE TT > wk (MaxAge)\n')
   expect(objects(json.stdout())).toMatchObject([
     {key: 'wk', operation: 'PUT'},
@@ -129,6 +141,7 @@ test('kv watch waits for changes in an empty bucket', async () => {
   const watching = ['', '--history', '--updates'].map((flag) => nats.start(`kv watch VOID ${flag}`))
   await until(async () => (await consumers('VOID')) === 3)
   await kv.put('a', '1')
+
   for (const one of watching) {
     await one.waitFor('stdout', /PUT VOID > a: 1\n/)
     one.kill('SIGINT')
@@ -150,8 +163,12 @@ test('kv watch ends when its bucket is deleted', async () => {
   const watching = nats.start('kv watch GONE', {timeout: 40_000})
   await watching.waitFor('stdout', /a: 1\n/)
   await kv.destroy()
+
   const {code, stderr} = await watching.done
-  expect({code, stderr}).toEqual({code: 3, stderr: expect.stringContaining('the bucket GONE is gone')})
+  expect({code, stderr}).toEqual({
+    code: 3,
+    stderr: expect.stringContaining('the bucket GONE is gone'),
+  })
 })
 
 test('kv watch has colours in a terminal', async () => {
@@ -165,19 +182,38 @@ test('kv watch has colours in a terminal', async () => {
 })
 
 test('kv watch shows no other subjects of the stream, and the keys of a mirror', async () => {
-  await client.createStream('KV_BESIDE', {subjects: ['$KV.BESIDE.>', 'beside.>'], max_msgs_per_subject: 1})
-  await client.store(['$KV.BESIDE.a', 'beside.x', '$KV.BESIDE.b'].map((subject) => ({subject, body: '1'})))
-  expect(await shown('kv watch BESIDE', /b: 1\n/)).toBe('[TIME] PUT BESIDE > a: 1\n[TIME] PUT BESIDE > b: 1\n')
-  await client.createStream('KV_COPY', {subjects: undefined, mirror: {name: 'KV_BESIDE'}, max_msgs_per_subject: 1})
+  await client.createStream('KV_BESIDE', {
+    subjects: ['$KV.BESIDE.>', 'beside.>'],
+    max_msgs_per_subject: 1,
+  })
+  await client.store(
+    ['$KV.BESIDE.a', 'beside.x', '$KV.BESIDE.b'].map((subject) => ({subject, body: '1'})),
+  )
+  expect(await shown('kv watch BESIDE', /b: 1\n/)).toBe(
+    '[TIME] PUT BESIDE > a: 1\n[TIME] PUT BESIDE > b: 1\n',
+  )
+
+  await client.createStream('KV_COPY', {
+    subjects: undefined,
+    mirror: {name: 'KV_BESIDE'},
+    max_msgs_per_subject: 1,
+  })
   await until(async () => (await client.api('STREAM.INFO.KV_COPY')).state.messages === 3)
-  expect(await shown('kv watch COPY', /b: 1\n/)).toBe('[TIME] PUT COPY > a: 1\n[TIME] PUT COPY > b: 1\n')
+  expect(await shown('kv watch COPY', /b: 1\n/)).toBe(
+    '[TIME] PUT COPY > a: 1\n[TIME] PUT COPY > b: 1\n',
+  )
 })
 
 test('kv watch neither misses nor repeats a revision when the server restarts', async () => {
   const own = await startServer({jetstream: true})
   const client = await connectTo(own.url)
-  await client.createStream('KV_R', {subjects: ['$KV.R.>'], max_msgs_per_subject: 64, storage: 'file'})
+  await client.createStream('KV_R', {
+    subjects: ['$KV.R.>'],
+    max_msgs_per_subject: 64,
+    storage: 'file',
+  })
   await client.store([{subject: '$KV.R.k', body: '0'}])
+
   const watching = own.nats.start('kv watch R --json', {timeout: 100_000})
   await watching.waitFor('stdout', /\n/)
   for (let round = 0; round < 2; round++) {
@@ -190,13 +226,19 @@ test('kv watch neither misses nor repeats a revision when the server restarts', 
           () => false,
         ),
     )
+
     // The watch may not have reconnected yet when these revisions are stored.
-    await client.store(Array.from({length: 10}, (_, i) => ({subject: '$KV.R.k', body: `${round}.${i}`})))
+    await client.store(
+      Array.from({length: 10}, (_, i) => ({subject: '$KV.R.k', body: `${round}.${i}`})),
+    )
   }
+
   await watching.waitFor('stdout', /"value":"1\.9"/)
   watching.kill('SIGINT')
   expect((await watching.done).code).toBe(0)
-  expect(objects(watching.stdout()).map(({revision}) => revision)).toEqual(Array.from({length: 21}, (_, i) => i + 1))
+  expect(objects(watching.stdout()).map(({revision}) => revision)).toEqual(
+    Array.from({length: 21}, (_, i) => i + 1),
+  )
   expect((await client.api('CONSUMER.NAMES.KV_R')).total).toBe(0)
 })
 
@@ -205,23 +247,34 @@ test('kv watch shows the newest values when the connection is lost while it read
   const body = 'x'.repeat(10_000)
   await client.store(Array.from({length: 1000}, (_, i) => ({subject: `$KV.MOVE.k${i}`, body})))
   const cutter = await startDisconnectingProxy(server, {bytes: 3_000_000, times: 2})
-  const watching = nats.start('kv watch MOVE --json', {env: {NATS_URL: cutter.url}, timeout: 100_000})
+  const watching = nats.start('kv watch MOVE --json', {
+    env: {NATS_URL: cutter.url},
+    timeout: 100_000,
+  })
   await watching.waitFor('stdout', /"k100"/)
-  await client.store(Array.from({length: 500}, (_, i) => ({subject: `$KV.MOVE.k${2 * i}`, body: `new ${i}`})))
+  await client.store(
+    Array.from({length: 500}, (_, i) => ({subject: `$KV.MOVE.k${2 * i}`, body: `new ${i}`})),
+  )
   await watching.waitFor('stdout', /new 499"/)
   watching.kill('SIGINT')
   expect((await watching.done).code).toBe(0)
+
   const entries: {key: string; revision: number; value: string}[] = objects(watching.stdout())
   const revisions = entries.map(({revision}) => revision)
   expect(revisions).toEqual([...new Set(revisions)].sort((a, b) => a - b))
+
   const newest = new Map(entries.map(({key, value}) => [key, value]))
-  for (let i = 0; i < 1000; i++) expect(newest.get(`k${i}`)).toBe(i % 2 === 0 ? `new ${i / 2}` : body)
+  for (let i = 0; i < 1000; i++) {
+    expect(newest.get(`k${i}`)).toBe(i % 2 === 0 ? `new ${i / 2}` : body)
+  }
+
   expect(cutter.cuts()).toBe(2)
 })
 
 test('kv watch has one consumer after 15 reconnections, and none at the end', async () => {
   const kv = await kvm.create('OFTEN')
   await kv.put('a', '1')
+
   // The command reconnects to another URL at once, but waits before it reconnects to the same one.
   const cutters = await Promise.all(
     Array.from({length: 5}, () => startDisconnectingProxy(server, {bytes: 3_000, times: 15})),
@@ -236,11 +289,14 @@ test('kv watch has one consumer after 15 reconnections, and none at the end', as
   for (const cutter of cutters) cutter.open()
   await kv.put('a', 'last')
   await watching.waitFor('stdout', /"value":"last"/)
-  // A consumer that could not be deleted while disconnected is deleted by the server after 30 seconds.
+
+  // A consumer that could not be deleted while disconnected is deleted by the server after 30
+  // seconds.
   await until(async () => (await consumers('OFTEN')) === 1)
   watching.kill('SIGINT')
   expect((await watching.done).code).toBe(0)
   await until(async () => (await consumers('OFTEN')) === 0)
+
   const revisions: number[] = objects(watching.stdout()).map(({revision}) => revision)
   expect(revisions).toEqual([...new Set(revisions)].sort((a, b) => a - b))
 })
@@ -251,6 +307,7 @@ test('kv watch continues after a restart while its output is not read', async ()
   await client.createStream('KV_SLOW', {subjects: ['$KV.SLOW.>'], max_msgs_per_subject: 1})
   const body = 'x'.repeat(10_000)
   await client.store(Array.from({length: 600}, (_, i) => ({subject: `$KV.SLOW.k${i}`, body})))
+
   const watching = own.nats.start('kv watch SLOW --json', {timeout: 110_000, alone: true})
   await watching.waitFor('stdout', /\n/)
   watching.child.stdout!.pause()
@@ -260,7 +317,9 @@ test('kv watch continues after a restart while its output is not read', async ()
   await watching.waitFor('stdout', /"k599"/)
   watching.kill('SIGINT')
   await watching.done
-  expect(objects(watching.stdout()).map(({revision}) => revision)).toEqual(Array.from({length: 600}, (_, i) => i + 1))
+  expect(objects(watching.stdout()).map(({revision}) => revision)).toEqual(
+    Array.from({length: 600}, (_, i) => i + 1),
+  )
 })
 
 testRefusals('kv watch', [

@@ -35,6 +35,7 @@ test('object ls and info show links of other clients', async () => {
   await other.putBlob({name: 'there'}, Buffer.from('linked'))
   await store.link('link', (await other.info('there'))!)
   await store.linkStore('all', other)
+
   const {stdout} = await nats('object ls LS')
   expect(stdout).toMatch(/│ link +│ +link to LSOTHER > there │/)
   expect(stdout).toMatch(/│ all +│ +link to bucket LSOTHER │/)
@@ -45,8 +46,13 @@ test('object ls lists the other objects if the metadata of one cannot be read', 
   await objm.create('BROKEN')
   await put('BROKEN', 'good', 'x')
   await client.store([{subject: metaSubject('BROKEN', 'bad one'), body: '{"size": '}])
-  const {stdout} = await nats.fails('object ls BROKEN --names', 9, 'the metadata of "bad one" in bucket BROKEN')
+  const {stdout} = await nats.fails(
+    'object ls BROKEN --names',
+    9,
+    'the metadata of "bad one" in bucket BROKEN',
+  )
   expect(stdout).toBe('good\n')
+
   const {stdout: json} = await nats.fails('object ls BROKEN --json', 9, 'cannot be read')
   expect(JSON.parse(json)).toMatchObject([{name: 'good'}])
   await nats.fails('object info BROKEN', 9, '"bad one"')
@@ -80,6 +86,7 @@ test('object watch shows the objects, and then every change, across a restart', 
   await own.nats('object rm WATCH first -f')
   await watching.waitFor('stdout', /DEL WATCH > first\n/)
   watching.kill('SIGINT')
+
   const {stdout, code} = await watching.done
   expect(code).toBe(0)
   expect(stdout.replaceAll(/\[[^\]]+\] /g, '')).toBe(

@@ -15,27 +15,43 @@ function write(bucket: string, name: string, meta: object, encoding?: 'latin1') 
   const block = headers()
   block.set('Nats-Rollup', 'sub')
   const body = JSON.stringify({name, bucket, nuid: `N${name}`, size: 0, chunks: 0, ...meta})
-  return client.nc.request(metaSubject(bucket, name, encoding), body, {headers: block, timeout: 20_000})
+  return client.nc.request(metaSubject(bucket, name, encoding), body, {
+    headers: block,
+    timeout: 20_000,
+  })
 }
 const subjectsOf = async (bucket: string) =>
-  Object.keys((await client.api(`STREAM.INFO.OBJ_${bucket}`, {subjects_filter: '>'})).state.subjects ?? {}).sort()
+  Object.keys(
+    (await client.api(`STREAM.INFO.OBJ_${bucket}`, {subjects_filter: '>'})).state.subjects ?? {},
+  ).sort()
 
 test('ls lists each object once while objects are replaced', async () => {
   await objm.create('BUSY')
   const count = 3000
-  for (let i = 0; i < count; i += 500)
+  for (let i = 0; i < count; i += 500) {
     await Promise.all(Array.from({length: 500}, (_, k) => write('BUSY', `f${i + k}`, {})))
+  }
+
   let writing = true
   const writer = (async () => {
-    for (let i = 0; writing; i += 50)
-      await Promise.all(Array.from({length: 50}, (_, k) => write('BUSY', `f${(i + k) % count}`, {size: i})))
+    for (let i = 0; writing; i += 50) {
+      await Promise.all(
+        Array.from({length: 50}, (_, k) => write('BUSY', `f${(i + k) % count}`, {size: i})),
+      )
+    }
   })()
+
   const lists = [await nats('object ls BUSY -n'), await nats('object ls BUSY -n')]
   writing = false
   await writer
+
   for (const {stdout, code} of lists) {
     const names = stdout.trimEnd().split('\n')
-    expect({all: names.length, different: new Set(names).size, code}).toEqual({all: count, different: count, code: 0})
+    expect({all: names.length, different: new Set(names).size, code}).toEqual({
+      all: count,
+      different: count,
+      code: 0,
+    })
   }
 })
 
@@ -69,6 +85,7 @@ test.each([
   await objm.create(bucket)
   await write(bucket, 'good', {})
   await write(bucket, 'odd', meta)
+
   const error = `the metadata of "odd" in bucket ${bucket} cannot be read`
   expect((await nats.fails(`object ls ${bucket} -n`, 9, error)).stdout).toBe('good\n')
   await nats.fails(`object info ${bucket} odd`, 9, error)
@@ -78,15 +95,26 @@ test.each([
 
 test('metadata can have null for missing values', async () => {
   await objm.create('NULLS')
-  await write('NULLS', 'n', {headers: null, metadata: null, options: null, digest: null, deleted: null, size: null})
+  await write('NULLS', 'n', {
+    headers: null,
+    metadata: null,
+    options: null,
+    digest: null,
+    deleted: null,
+    size: null,
+  })
   expect((await nats('object ls NULLS')).stdout).toMatch(/│ n +│ +0 B │/)
-  expect((await nats('object info NULLS n')).stdout).toMatch(/^Object information for NULLS > n\n\n +Size: 0 B\n/)
+  expect((await nats('object info NULLS n')).stdout).toMatch(
+    /^Object information for NULLS > n\n\n +Size: 0 B\n/,
+  )
 })
 
 test('metadata can name another bucket, as in a copied stream', async () => {
   await objm.create('COPIED')
   await write('COPIED', 'c', {bucket: 'ORIGIN'})
-  expect((await nats('object info COPIED c')).stdout).toMatch(/^Object information for COPIED > c\n/)
+  expect((await nats('object info COPIED c')).stdout).toMatch(
+    /^Object information for COPIED > c\n/,
+  )
   expect(await nats.json('object info COPIED c')).toMatchObject({bucket: 'COPIED'})
 })
 
@@ -94,14 +122,18 @@ test('an object whose name nats.js stored in Latin-1 can be shown, replaced and 
   const store = await objm.create('LATIN')
   await store.putBlob({name: 'grün'}, Buffer.from('theirs'))
   const subject = metaSubject('LATIN', 'grün', 'latin1')
-  expect((await nats('object info LATIN grün')).stdout).toMatch(/^Object information for LATIN > grün\n/)
+  expect((await nats('object info LATIN grün')).stdout).toMatch(
+    /^Object information for LATIN > grün\n/,
+  )
   expect((await nats('object put LATIN --name grün -f', {stdin: 'ours'})).code).toBe(0)
   expect((await nats('object ls LATIN -n')).stdout).toBe('grün\n')
   expect(await store.info('grün')).toMatchObject({size: 4, deleted: false})
   expect((await nats('object del LATIN grün -f')).stdout).toMatch(/^Removed LATIN > grün\n/)
   expect(await store.info('grün')).toMatchObject({size: 0, deleted: true})
   expect(await subjectsOf('LATIN')).toEqual([subject])
-  expect((await nats('object del LATIN --markers -f')).stderr).toContain('Removed 1 marker of bucket LATIN')
+  expect((await nats('object del LATIN --markers -f')).stderr).toContain(
+    'Removed 1 marker of bucket LATIN',
+  )
   expect(await subjectsOf('LATIN')).toEqual([])
 })
 
@@ -109,7 +141,9 @@ test('objects whose names differ only in their encoding, Latin-1 or UTF-8, are d
   await objm.create('TWICE')
   await write('TWICE', 'ü', {})
   await write('TWICE', 'ü', {deleted: true}, 'latin1')
-  expect((await nats('object del TWICE --markers -f')).stderr).toContain('Removed 1 marker of bucket TWICE')
+  expect((await nats('object del TWICE --markers -f')).stderr).toContain(
+    'Removed 1 marker of bucket TWICE',
+  )
   expect(await subjectsOf('TWICE')).toEqual([metaSubject('TWICE', 'ü')])
   expect((await nats('object ls TWICE -n')).stdout).toBe('ü\n')
 })

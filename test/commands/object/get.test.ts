@@ -23,7 +23,11 @@ const put = (name: string, data: Uint8Array | string, bucket = 'OB', chunkSize?:
 /** Creates a working folder. `ls` lists its files, including hidden ones. */
 const folder = () => {
   const cwd = temporaryFolder()
-  return {cwd, ls: () => readdirSync(cwd).sort(), read: (name: string) => readFileSync(join(cwd, name))}
+  return {
+    cwd,
+    ls: () => readdirSync(cwd).sort(),
+    read: (name: string) => readFileSync(join(cwd, name)),
+  }
 }
 const get = (words: string[], cwd: string, url = server.url) =>
   program(['object', 'get', ...words], {cwd, env: {NATS_URL: url}, timeout: 100_000})
@@ -39,6 +43,7 @@ async function removeChunk(bucket: string, name: string, n: number): Promise<voi
     })
     seq = message.seq
   }
+
   await client.api(`STREAM.MSG.DELETE.OBJ_${bucket}`, {seq})
 }
 
@@ -53,24 +58,33 @@ test.each([0, 1, 55, 56, 63, 64, 65, 119, 128])(
   },
 )
 
-test.each([131071, 131072, 131073, 9 * MB + 1])('get writes %i bytes in chunks of the default size', async (size) => {
-  const data = randomBytes(size)
-  await put('large', data)
-  const {cwd, read} = folder()
-  expect(await get(['OB', 'large'], cwd)).toMatchObject({code: 0})
-  expect(read('large').equals(data)).toBe(true)
-})
+test.each([131071, 131072, 131073, 9 * MB + 1])(
+  'get writes %i bytes in chunks of the default size',
+  async (size) => {
+    const data = randomBytes(size)
+    await put('large', data)
+    const {cwd, read} = folder()
+    expect(await get(['OB', 'large'], cwd)).toMatchObject({code: 0})
+    expect(read('large').equals(data)).toBe(true)
+  },
+)
 
-test.each(['a b/u*>.x', 'ü', 'a\nb'])('get writes an object that nats.js stored with the name %j', async (name) => {
-  await put(name, 'odd')
-  const {cwd, ls} = folder()
-  expect(await get(['OB', name], cwd)).toMatchObject({code: 0})
-  expect(ls()).toEqual([name.split('/').at(-1)])
-})
+test.each(['a b/u*>.x', 'ü', 'a\nb'])(
+  'get writes an object that nats.js stored with the name %j',
+  async (name) => {
+    await put(name, 'odd')
+    const {cwd, ls} = folder()
+    expect(await get(['OB', name], cwd)).toMatchObject({code: 0})
+    expect(ls()).toEqual([name.split('/').at(-1)])
+  },
+)
 
 test.each([
   ['', (digest: string) => digest.replace(/=$/, '')],
-  ['standard', (digest: string) => digest.replaceAll('-', '+').replaceAll('_', '/').replace('SHA+', 'SHA-')],
+  [
+    'standard',
+    (digest: string) => digest.replaceAll('-', '+').replaceAll('_', '/').replace('SHA+', 'SHA-'),
+  ],
   ['lower case', (digest: string) => digest.replace('SHA', 'sha')],
 ])('get accepts digests of other clients: %s', async (_, change) => {
   await put('dig', 'hello object\n')
@@ -96,7 +110,13 @@ const expectFileUnchanged = async (words: string[], message: string) => {
   writeFileSync(join(cwd, 'bad'), 'old')
   const {stdout, stderr, code} = await get([...words, '-f', '-O', 'bad'], cwd)
   expect(stderr).toContain(message)
-  expect({stdout, code, ls: ls(), old: String(read('bad'))}).toEqual({stdout: '', code: 9, ls: ['bad'], old: 'old'})
+
+  expect({stdout, code, ls: ls(), old: String(read('bad'))}).toEqual({
+    stdout: '',
+    code: 9,
+    ls: ['bad'],
+    old: 'old',
+  })
 }
 
 test('an object with a wrong digest is not written, except with --ignore-digest', async () => {
@@ -104,7 +124,11 @@ test('an object with a wrong digest is not written, except with --ignore-digest'
   const {meta} = await objects.raw('OB', 'bad')
   await objects.writeMeta('OB', {...meta, digest: `SHA-256=${'A'.repeat(43)}=`})
   const found = '120cebcdb0bd8c49afa8786a52049351e19b799de11990e29b718a63aeb48ff8'
-  await expectFileUnchanged(['OB', 'bad'], `expected SHA-256 ${'0'.repeat(64)}, found SHA-256 ${found}\n`)
+  await expectFileUnchanged(
+    ['OB', 'bad'],
+    `expected SHA-256 ${'0'.repeat(64)}, found SHA-256 ${found}\n`,
+  )
+
   const {cwd, read} = folder()
   expect(await get(['OB', 'bad', '--ignore-digest'], cwd)).toMatchObject({code: 0})
   expect(String(read('bad'))).toBe('hello object\n')
@@ -146,23 +170,39 @@ test('get follows links to objects, and reports links to deleted objects, bucket
   const store = await objects.create('OB')
   await store.link('link', (await other.info('real'))!)
   await store.linkStore('bucket', other)
+
   const link = (name: string, to: string) =>
-    objects.writeMeta('OB', {name, bucket: 'OB', nuid: '', options: {link: {bucket: 'OB', name: to}}})
+    objects.writeMeta('OB', {
+      name,
+      bucket: 'OB',
+      nuid: '',
+      options: {link: {bucket: 'OB', name: to}},
+    })
   await link('twice', 'link')
   await link('circle', 'circle')
+
   const {cwd, read} = folder()
   expect(await get(['OB', 'twice'], cwd)).toMatchObject({code: 0})
   expect(String(read('twice'))).toBe('linked')
   await nats.fails('object get OB circle', 9, 'OB > circle is a link to a link, and so on', {cwd})
   await nats.fails('object get OB bucket', 1, 'OB > bucket is a link to the bucket OTHER', {cwd})
   await other.delete('real')
-  await nats.fails('object get OB link', 3, 'OTHER > real is deleted, to which OB > link is a link', {cwd})
+
+  await nats.fails(
+    'object get OB link',
+    3,
+    'OTHER > real is deleted, to which OB > link is a link',
+    {cwd},
+  )
 })
 
 test('get reports a full disk, and a limit on the size of files', async () => {
   await put('big', randomBytes(8 * MB))
   const {cwd, ls} = folder()
-  await nats.fails('object get OB big -O /dev/full', 1, 'cannot write /dev/full: no space left', {cwd})
+  await nats.fails('object get OB big -O /dev/full', 1, 'cannot write /dev/full: no space left', {
+    cwd,
+  })
+
   const {stderr, code} = await nats.shell('ulimit -f 2048; nats object get OB big', {cwd})
   expect(stderr).toContain(`cannot write ${join(cwd, 'big')}: `)
   expect({code, ls: ls()}).toEqual({code: 1, ls: []})
@@ -172,26 +212,38 @@ test('a named pipe is written until its reader exits, which is an error', async 
   const {cwd} = folder()
   const data = randomBytes(2 * MB)
   await put('piped', data)
-  const whole = await nats.shell('mkfifo pipe; cat pipe & nats object get OB piped -O pipe >&2; wait', {cwd})
+  const whole = await nats.shell(
+    'mkfifo pipe; cat pipe & nats object get OB piped -O pipe >&2; wait',
+    {cwd},
+  )
   expect(sha256(whole.raw)).toBe(sha256(data))
-  const cut = await nats.shell('head -c 1 pipe >/dev/null & nats object get OB piped -O pipe', {cwd})
+
+  const cut = await nats.shell('head -c 1 pipe >/dev/null & nats object get OB piped -O pipe', {
+    cwd,
+  })
   expect(cut).toMatchObject({code: 1, stderr: expect.stringContaining('its reader has exited')})
 })
 
 test('get never mixes the old and the new content of an object that is replaced', async () => {
   await objects.create('RE')
-  const [before, after] = [randomBytes(3 * MB), randomBytes(3 * MB)]
+  const before = randomBytes(3 * MB)
+  const after = randomBytes(3 * MB)
   await put('x', before, 'RE')
+
   const {cwd, read} = folder()
   let isDone = false
   const replacing = (async () => {
-    for (let i = 0; !isDone; i++) await nats('object put RE --name x -f', {stdin: i % 2 === 0 ? after : before})
+    for (let i = 0; !isDone; i++) {
+      await nats('object put RE --name x -f', {stdin: i % 2 === 0 ? after : before})
+    }
   })()
+
   for (let i = 0; i < 5; i++) {
     const {code} = await get(['RE', 'x', '-f'], cwd)
     expect([0, 9]).toContain(code)
     if (code === 0) expect([sha256(before), sha256(after)]).toContain(sha256(read('x')))
   }
+
   isDone = true
   await replacing
 })
@@ -213,12 +265,15 @@ test('cat continues after a restart of the server while its output is not read',
   await ownObjects.create('OB')
   const data = randomBytes(24 * MB)
   await ownObjects.put('OB', 'big', data)
+
   const {cwd} = folder()
   const script = 'mkfifo gate; nats object cat OB big | { head -c 1000000; cat gate; cat; }'
   const slow = own.nats.startShell(script, {cwd, timeout: 100_000})
   await until(() => slow.stdout().length > 500_000)
   await own.restart()
-  // Let `cat gate` end, so that the rest of the output is read. Opening the FIFO waits for its reader.
+
+  // Let `cat gate` end, so that the rest of the output is read. Opening the FIFO waits for its
+  // reader.
   await writeFile(join(cwd, 'gate'), '')
   expect(sha256((await slow.whole()).raw)).toBe(sha256(data))
 })
@@ -227,9 +282,13 @@ const name = 'large'
 const data = randomBytes(24 * MB)
 /** Starts a get, interrupts it when it has lost its connection, and returns its stderr. */
 const interruptGet = async (bucket: string, cwd: string, flags: string[] = ['--continue']) => {
-  // The connection is closed after 9 of 24 MiB, so that the object is incomplete when the get is interrupted.
+  // The connection is closed after 9 of 24 MiB, so that the object is incomplete when the get is
+  // interrupted.
   const own = await startDisconnectingProxy(server, {bytes: 9 * MB, times: Infinity})
-  const running = program.start(['object', 'get', bucket, name, ...flags], {cwd, env: {NATS_URL: own.url}})
+  const running = program.start(['object', 'get', bucket, name, ...flags], {
+    cwd,
+    env: {NATS_URL: own.url},
+  })
   await until(() => own.cuts() > 0)
   running.kill('SIGINT')
   expect(await running.done).toMatchObject({code: 130, stdout: ''})
@@ -242,6 +301,7 @@ test('get --continue continues where it was interrupted, and verifies the whole 
   expect(await interruptGet('OB', cwd)).toContain('use --continue to resume\n')
   const {nuid} = await objects.info('OB', name)
   expect(ls()).toEqual([`${name}.${nuid}.part`])
+
   const kept = read(`${name}.${nuid}.part`).length
   expect(kept).toBeGreaterThan(MB)
   const {stderr, code} = await get(['OB', name, '--continue'], cwd)

@@ -22,7 +22,9 @@ const users: Record<string, Permissions> = {
   nocreate: deny('$JS.API.STREAM.CREATE.>'),
   noinbox: {subscribe: {deny: ['_INBOX.>']}},
 }
-const config = passwordAuth(Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})))
+const config = passwordAuth(
+  Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})),
+)
 const {port} = await startServer({jetstream: true, config})
 const objects = await objectsOn(`nats://admin:p@127.0.0.1:${port}`)
 await objects.create('OB')
@@ -67,21 +69,43 @@ test('an upload without the permission to write metadata leaves no chunks', asyn
 test('commands work without permissions that they do not need', async () => {
   await objects.create('LESS')
   for (const user of ['nodirect', 'noinfo', 'nopurge']) {
-    expect(await as(user, `object put LESS --name ${user}`, 'new')).toMatchObject({stderr: '', code: 0})
-    expect(await as(user, `object cat LESS ${user}`)).toMatchObject({stdout: 'new', stderr: '', code: 0})
+    expect(await as(user, `object put LESS --name ${user}`, 'new')).toMatchObject({
+      stderr: '',
+      code: 0,
+    })
+    expect(await as(user, `object cat LESS ${user}`)).toMatchObject({
+      stdout: 'new',
+      stderr: '',
+      code: 0,
+    })
   }
+
   expect(await as('noinfo', `object sync ${temporaryFolder()} LESS`)).toMatchObject({code: 0})
-  expect(await as('noconsumer', 'object put LESS --name noconsumer', 'new')).toMatchObject({stderr: '', code: 0})
-  expect(await as('nochunks', 'object put LESS --name empty', '')).toMatchObject({stderr: '', code: 0})
-  expect(await as('noinfo', 'object del LESS empty -f')).toMatchObject({stdout: 'Removed LESS > empty\n', code: 0})
+  expect(await as('noconsumer', 'object put LESS --name noconsumer', 'new')).toMatchObject({
+    stderr: '',
+    code: 0,
+  })
+  expect(await as('nochunks', 'object put LESS --name empty', '')).toMatchObject({
+    stderr: '',
+    code: 0,
+  })
+  expect(await as('noinfo', 'object del LESS empty -f')).toMatchObject({
+    stdout: 'Removed LESS > empty\n',
+    code: 0,
+  })
   expect(await as('noinfo', 'object ls LESS -n')).toMatchObject({
     stdout: expect.stringContaining('nodirect\n'),
     code: 0,
   })
+
   const shown = await as('noread', 'object info LESS')
   expect(shown).toMatchObject({stdout: expect.stringContaining('Bucket Name: LESS'), code: 0})
-  expect(shown.stderr).toContain('objects are not counted: not permitted to publish to "$JS.API.CONSUMER.CREATE')
-  expect((await as('noinfo', 'object del LESS --whole -f')).stderr).toMatch(/^\S+ \[\S+] Deleted bucket LESS\n$/)
+  expect(shown.stderr).toContain(
+    'objects are not counted: not permitted to publish to "$JS.API.CONSUMER.CREATE',
+  )
+  expect((await as('noinfo', 'object del LESS --whole -f')).stderr).toMatch(
+    /^\S+ \[\S+] Deleted bucket LESS\n$/,
+  )
 })
 
 test('without the permission to purge, the new object is stored and the old chunks are reported', async () => {

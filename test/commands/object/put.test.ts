@@ -38,7 +38,13 @@ test('put uses chunks of the size that the server accepts', async () => {
     chunks: 4,
   })
   expect(await smallObjects.digest('SM', 'data')).toBe(sha256(data))
-  await small.nats.fails('object put SM data -f --chunk-size 65537', 2, '--chunk-size: 65,537 bytes', {cwd})
+
+  await small.nats.fails(
+    'object put SM data -f --chunk-size 65537',
+    2,
+    '--chunk-size: 65,537 bytes',
+    {cwd},
+  )
 })
 
 test.each([0, 1, 64, 65, 128])('nats.js reads %i bytes in chunks of 64', async (size) => {
@@ -49,28 +55,39 @@ test.each([0, 1, 64, 65, 128])('nats.js reads %i bytes in chunks of 64', async (
   expect(await objects.digest('OB', `s${size}`)).toBe(sha256(data))
 })
 
-test.each([131072, 131073, 5 * MB + 1])('nats.js reads %i bytes in chunks of the default size', async (size) => {
-  const data = randomBytes(size)
-  file('bytes', data)
-  expect(await nats.json(`object put OB bytes -f`, {cwd})).toMatchObject({chunks: Math.ceil(size / 131072), size})
-  expect(await objects.digest('OB', 'bytes')).toBe(sha256(data))
-  await nats('object put OB --name piped -f', {stdin: data})
-  expect(await objects.digest('OB', 'piped')).toBe(sha256(data))
-})
+test.each([131072, 131073, 5 * MB + 1])(
+  'nats.js reads %i bytes in chunks of the default size',
+  async (size) => {
+    const data = randomBytes(size)
+    file('bytes', data)
+    expect(await nats.json(`object put OB bytes -f`, {cwd})).toMatchObject({
+      chunks: Math.ceil(size / 131072),
+      size,
+    })
+    expect(await objects.digest('OB', 'bytes')).toBe(sha256(data))
+    await nats('object put OB --name piped -f', {stdin: data})
+    expect(await objects.digest('OB', 'piped')).toBe(sha256(data))
+  },
+)
 
-test.each(['a b/u*>.x', 'a\nb', `${'n'.repeat(2800)}`])('put accepts special and long names: %#', async (name) => {
-  file('hello.txt')
-  const {code} = await nats(['object', 'put', 'OB', 'hello.txt', '-f', '--name', name], {cwd})
-  expect(code).toBe(0)
-  expect(await objects.digest('OB', name)).toBe(DIGEST)
-  expect((await objects.info('OB', name)).name).toBe(name)
-})
+test.each(['a b/u*>.x', 'a\nb', `${'n'.repeat(2800)}`])(
+  'put accepts special and long names: %#',
+  async (name) => {
+    file('hello.txt')
+    const {code} = await nats(['object', 'put', 'OB', 'hello.txt', '-f', '--name', name], {cwd})
+    expect(code).toBe(0)
+    expect(await objects.digest('OB', name)).toBe(DIGEST)
+    expect((await objects.info('OB', name)).name).toBe(name)
+  },
+)
 
 test.each(['a b/ü*>.x', '🎉'])(
   'put and cat work with an object called %j, whose name nats.js encodes in another way',
   async (name) => {
     file('hello.txt')
-    expect((await nats(['object', 'put', 'OB', 'hello.txt', '-f', '--name', name], {cwd})).code).toBe(0)
+    expect(
+      (await nats(['object', 'put', 'OB', 'hello.txt', '-f', '--name', name], {cwd})).code,
+    ).toBe(0)
     expect((await objects.raw('OB', name)).meta.name).toBe(name)
     expect((await nats(['object', 'cat', 'OB', name])).stdout).toBe('hello object\n')
   },
@@ -78,10 +95,17 @@ test.each(['a b/ü*>.x', '🎉'])(
 
 test('4 puts at the same time store their own files', async () => {
   await objects.create('MANY')
-  const contents = Array.from({length: 4}, () => randomBytes(300_000 + Math.floor(Math.random() * 200_000)))
-  const puts = contents.map((data, i) => nats(`object put MANY ${file(`r${i}`, data)}`, {cwd, timeout: 100_000}))
+  const contents = Array.from({length: 4}, () =>
+    randomBytes(300_000 + Math.floor(Math.random() * 200_000)),
+  )
+  const puts = contents.map((data, i) =>
+    nats(`object put MANY ${file(`r${i}`, data)}`, {cwd, timeout: 100_000}),
+  )
   expect((await Promise.all(puts)).map(({code}) => code)).toEqual(contents.map(() => 0))
-  for (const [i, data] of contents.entries()) expect(await objects.digest('MANY', `r${i}`)).toBe(sha256(data))
+
+  for (const [i, data] of contents.entries()) {
+    expect(await objects.digest('MANY', `r${i}`)).toBe(sha256(data))
+  }
 })
 
 test('put shows the existing object and asks in a terminal', async () => {
@@ -93,6 +117,7 @@ test('put shows the existing object and asks in a terminal', async () => {
   expect(await no.done).toMatchObject({code: 1})
   expect(no.stdout()).toContain(`SHA-256 ${sha256('old')}`)
   expect(await objects.digest('OB', 'asked')).toBe(sha256('old'))
+
   const yes = nats.inTerminal('object put OB asked', {cwd})
   await yes.waitFor('stdout', /Replace existing file OB > asked/)
   yes.write('y\r')
@@ -124,8 +149,11 @@ test('the later of two uploads with one name fails, and leaves no chunks', async
   await until(async () => Object.keys(await objects.chunks('RACE')).length > 0)
   const winner = await nats.json('object put RACE --name x -f', {stdin: 'winner'})
   first.end()
+
   const {stdout, stderr, code} = await first.done
-  expect(stderr).toContain(`RACE > x has changed: expected revision 0, found revision ${winner.revision}\n`)
+  expect(stderr).toContain(
+    `RACE > x has changed: expected revision 0, found revision ${winner.revision}\n`,
+  )
   expect(JSON.parse(stdout)).toEqual({bucket: 'RACE', name: 'x', revision: winner.revision})
   expect(code).toBe(8)
   expect(await objects.chunks('RACE')).toEqual({[winner.nuid]: 1})
@@ -167,6 +195,7 @@ test('an upload of a file that changes fails, and leaves no chunks', async () =>
   await dam.filledBy(put)
   appendFileSync(join(cwd, 'changing'), 'more')
   dam.open()
+
   const {stderr, code} = await put.done
   expect(stderr).toContain('changing was changed while it was read\n')
   expect(code).toBe(1)
@@ -180,10 +209,12 @@ test('chunks that cannot be removed are reported', async () => {
   const put = own.nats.start('object put GONE --name x --timeout 1s', {stdin: randomBytes(3 * MB)})
   const ownObjects = await objectsOn(own.url)
   await until(async () => Object.keys(await ownObjects.chunks('GONE')).length > 0)
+
   const [nuid] = Object.keys(await ownObjects.chunks('GONE'))
   await own.kill()
   put.write(randomBytes(16 * MB))
   put.end()
+
   const {stderr, code} = await put.done
   expect(stderr).toContain(`the chunks on $O.GONE.C.${nuid} are left`)
   expect(code).toBe(5)
@@ -191,7 +222,11 @@ test('chunks that cannot be removed are reported', async () => {
 
 test.each([
   ['put continues when the connection is lost', '', 1],
-  ['put starts over when the connection is lost and chunks are too large for IDs', '--chunk-size 1MiB', 1],
+  [
+    'put starts over when the connection is lost and chunks are too large for IDs',
+    '--chunk-size 1MiB',
+    1,
+  ],
 ])(
   '%s',
   async (_, flags) => {
@@ -200,7 +235,11 @@ test.each([
     const {url, cuts} = await startDisconnectingProxy(server, {up: true, bytes: 5 * MB + 1000})
     const data = randomBytes(10 * MB)
     file('cut', data)
-    const {stdout, stderr, code} = await program(`object put ${bucket} cut ${flags} --json`, via(url))
+
+    const {stdout, stderr, code} = await program(
+      `object put ${bucket} cut ${flags} --json`,
+      via(url),
+    )
     expect(cuts()).toBe(1)
     expect(code).toBe(0)
     if (flags) expect(stderr).toContain('Starting over with cut: ')
@@ -218,6 +257,7 @@ test('put from a pipe fails if the connection is lost and chunks are too large f
   const put = ['object', 'put', 'CUT3', '--name', 'x']
   const taken = await program(put, {...via(url), stdin: randomBytes(10 * MB)})
   expect(taken.code).toBe(0)
+
   const second = await startDisconnectingProxy(server, {up: true, bytes: 5 * MB + 1000})
   const failed = await program([...put, '-f', '--chunk-size', '1MiB'], {
     ...via(second.url),
@@ -225,6 +265,7 @@ test('put from a pipe fails if the connection is lost and chunks are too large f
   })
   expect(failed.stderr).toContain('it may or may not be stored')
   expect(failed.code).toBe(5)
+
   const {nuid, chunks} = await objects.info('CUT3', 'x')
   expect(await objects.chunks('CUT3')).toEqual({[nuid]: chunks})
 })
@@ -234,15 +275,22 @@ test('a lost chunk is never stored behind later ones: put starts over with a fil
   const data = randomBytes(6 * MB)
   file('lost', data)
   const first = await startDroppingProxy(server, /^HPUB \$O\.LOST\.C\./, 7)
-  const {stdout, stderr, code} = await program('object put LOST lost --timeout 2s --json', via(first.url))
+  const {stdout, stderr, code} = await program(
+    'object put LOST lost --timeout 2s --json',
+    via(first.url),
+  )
   expect(stderr).toContain('Starting over with lost: ')
   expect(code).toBe(0)
+
   const {nuid, chunks} = JSON.parse(stdout)
   expect(await objects.chunks('LOST')).toEqual({[nuid]: chunks})
   expect(await objects.digest('LOST', 'lost')).toBe(sha256(data))
 
   const second = await startDroppingProxy(server, /^HPUB \$O\.LOST\.C\./, 7)
-  const piped = await program('object put LOST --name piped --timeout 2s', {...via(second.url), stdin: data})
+  const piped = await program('object put LOST --name piped --timeout 2s', {
+    ...via(second.url),
+    stdin: data,
+  })
   expect(piped.stderr).toContain('later messages are stored already')
   expect(piped.code).toBe(6)
   expect(await objects.chunks('LOST')).toEqual({[nuid]: chunks})
@@ -252,12 +300,17 @@ test('put to a frozen server ends, and reports remaining chunks', async () => {
   const own = await startServer({jetstream: true})
   const ownObjects = await objectsOn(own.url)
   await ownObjects.create('STUCK')
-  const put = own.nats.start('object put STUCK --name x --timeout 1s', {stdin: randomBytes(3 * MB), timeout: 100_000})
+  const put = own.nats.start('object put STUCK --name x --timeout 1s', {
+    stdin: randomBytes(3 * MB),
+    timeout: 100_000,
+  })
   await until(async () => Object.values(await ownObjects.chunks('STUCK'))[0]! > 10)
+
   const [nuid] = Object.keys(await ownObjects.chunks('STUCK'))
   await own.freeze()
   put.write(randomBytes(8 * MB))
   put.end()
+
   const {stderr, code} = await put.done
   own.thaw()
   expect(stderr).toContain(`the chunks on $O.STUCK.C.${nuid} are left`)
@@ -269,12 +322,16 @@ test('put continues after a restart of the server', async () => {
   const ownObjects = await objectsOn(own.url)
   await ownObjects.create('RS')
   const data = randomBytes(12 * MB)
-  const put = own.nats.start('object put RS --name x --json', {stdin: data.subarray(0, 4 * MB), timeout: 100_000})
+  const put = own.nats.start('object put RS --name x --json', {
+    stdin: data.subarray(0, 4 * MB),
+    timeout: 100_000,
+  })
   await until(async () => Object.values(await ownObjects.chunks('RS'))[0]! > 20)
   put.write(data.subarray(4 * MB, 8 * MB))
   await own.restart()
   put.write(data.subarray(8 * MB))
   put.end()
+
   const {stdout, stderr, code} = await put.done
   expect(code, stderr).toBe(0)
   const {nuid, chunks} = JSON.parse(stdout)
@@ -299,9 +356,11 @@ test('put shows progress in a terminal only, unless --no-progress is given', asy
   const {stderr} = await nats('object put OB big -f', {cwd})
   expect(stderr).toBe('')
   expect(readFileSync(join(cwd, 'big')).length).toBe(8 * MB)
+
   const dam = await startHoldingProxy(server, 2 * MB)
   const shown = program.inTerminal('object put OB big -f', via(dam.url))
   await dam.filledBy(shown)
+
   // The progress bar is redrawn after 250 ms at the earliest.
   await new Promise((resolve) => setTimeout(resolve, 300))
   dam.open()
@@ -314,14 +373,20 @@ test('chunks of a killed upload are reported and removed, those of one in progre
   await objects.create('ORPHANS')
   await nats('object put ORPHANS --name whole', {stdin: 'whole'})
   const body = Buffer.alloc(3 * MB)
-  const chunks = async () => Object.values(await objects.chunks('ORPHANS')).reduce((sum, count) => sum + count, 0)
-  /** Starts an upload whose stdin stays open, and waits until its first block of 16 chunks is stored. */
+  const chunks = async () =>
+    Object.values(await objects.chunks('ORPHANS')).reduce((sum, count) => sum + count, 0)
+
+  /**
+   * Starts an upload whose stdin stays open, and waits until its first block of 16 chunks is
+   * stored.
+   */
   const upload = async (name: string) => {
     const before = await chunks()
     const uploading = nats.start(`object put ORPHANS --name ${name}`, {stdin: body, alone: true})
     await until(async () => (await chunks()) === before + 16)
     return uploading
   }
+
   const killed = await upload('killed')
   killed.kill('SIGKILL')
   await killed.done
@@ -340,9 +405,17 @@ test('chunks of a killed upload are reported and removed, those of one in progre
     2,
     'Remove orphaned chunks of bucket ORPHANS: 16 (2.0 MiB)?',
   )
-  const {orphans} = JSON.parse((await nats('object del ORPHANS --orphans --older-than 0s -f --json')).stdout)
+
+  const {orphans} = JSON.parse(
+    (await nats('object del ORPHANS --orphans --older-than 0s -f --json')).stdout,
+  )
   expect(orphans).toEqual([
-    {subject: expect.stringMatching(/^\$O\.ORPHANS\.C\./), chunks: 16, size: 2 * MB, newest: expect.any(String)},
+    {
+      subject: expect.stringMatching(/^\$O\.ORPHANS\.C\./),
+      chunks: 16,
+      size: 2 * MB,
+      newest: expect.any(String),
+    },
   ])
   expect(await nats.json('object info ORPHANS')).toMatchObject({objects: 2, orphans: []})
   expect((await nats('object cat ORPHANS running')).raw).toEqual(body)

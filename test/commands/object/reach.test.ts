@@ -22,6 +22,7 @@ test('object commands work with a bucket of another domain', async () => {
   const nats = program.on(() => leaf.url)
   const hubObjects = await objectsOn(hub.url)
   await hubObjects.create('OB')
+
   const {cwd, digest} = createFolder()
   expect(await nats(`object put OB dir/big ${flags}`, {cwd})).toMatchObject({code: 0, stderr: ''})
   expect(await hubObjects.digest('OB', 'dir/big')).toBe(digest)
@@ -37,7 +38,10 @@ test('object commands work with a bucket of another domain', async () => {
     stderr: expect.stringContaining('Deleted 1 object'),
   })
   expect(await hubObjects.digest('OB', 'big')).toBe(digest)
-  expect(await nats(`object sync copy OB --down ${flags}`, {cwd})).toMatchObject({code: 0, stderr: ''})
+  expect(await nats(`object sync copy OB --down ${flags}`, {cwd})).toMatchObject({
+    code: 0,
+    stderr: '',
+  })
   expect(readdirSync(join(cwd, 'copy'))).toEqual(['big'])
   expect(sha256((await nats('object cat OB big --js-api-prefix $JS.hub.API')).raw)).toBe(digest)
   await nats.fails('object cat OB big', 3, 'bucket not found: OB')
@@ -62,6 +66,7 @@ test('object commands work with a bucket of another account', async () => {
       }
     }`,
   })
+
   const objects = await objectsOn(`nats://owner:p@127.0.0.1:${port}`)
   await objects.create('OB')
   const nats = program.on(() => `nats://user:p@127.0.0.1:${port}`)

@@ -1,5 +1,14 @@
 import {randomBytes} from 'node:crypto'
-import {existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync} from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -30,7 +39,9 @@ const textsOf = (cwd: string): Files => {
   const names = readdirSync(root, {recursive: true, encoding: 'utf8'}).filter((name) =>
     statSync(join(root, name)).isFile(),
   )
-  return Object.fromEntries(names.sort().map((name) => [name, readFileSync(join(root, name), 'utf8')]))
+  return Object.fromEntries(
+    names.sort().map((name) => [name, readFileSync(join(root, name), 'utf8')]),
+  )
 }
 
 let count = 0
@@ -52,7 +63,10 @@ test('sync copies many files in both directions', async () => {
   const bucket = await bucketWith()
   expect(await nats(`object sync dir ${bucket}`, {cwd, timeout: 100_000})).toMatchObject({code: 0})
   rmSync(join(cwd, 'dir'), {recursive: true})
-  expect(await nats(`object sync dir ${bucket} --down`, {cwd, timeout: 100_000})).toMatchObject({code: 0, stderr: ''})
+  expect(await nats(`object sync dir ${bucket} --down`, {cwd, timeout: 100_000})).toMatchObject({
+    code: 0,
+    stderr: '',
+  })
   expect(textsOf(cwd)).toEqual(files)
 })
 
@@ -60,37 +74,55 @@ test('sync continues after a restart of the server', async () => {
   const own = await startServer({jetstream: true})
   const ownObjects = await objectsOn(own.url)
   await ownObjects.create('RS')
-  const files = Object.fromEntries(Array.from({length: 24}, (_, i) => [`f${i}`, randomBytes(2_000_000)]))
+  const files = Object.fromEntries(
+    Array.from({length: 24}, (_, i) => [`f${i}`, randomBytes(2_000_000)]),
+  )
   const cwd = createFolder(files)
   const running = own.nats.start('object sync dir RS', {cwd, timeout: 100_000})
   await until(() => running.stdout().includes('put '))
   await own.restart()
   expect(await running.done).toMatchObject({code: 0})
-  for (const [name, data] of Object.entries(files)) expect(await ownObjects.digest('RS', name)).toBe(sha256(data))
+
+  for (const [name, data] of Object.entries(files)) {
+    expect(await ownObjects.digest('RS', name)).toBe(sha256(data))
+  }
+
   expect(Object.keys(await ownObjects.chunks('RS'))).toHaveLength(24)
 })
 
 test('an interrupted sync leaves only whole objects', async () => {
-  const cwd = createFolder(Object.fromEntries(Array.from({length: 40}, (_, i) => [`f${i}`, randomBytes(2_000_000)])))
+  const cwd = createFolder(
+    Object.fromEntries(Array.from({length: 40}, (_, i) => [`f${i}`, randomBytes(2_000_000)])),
+  )
   const bucket = await bucketWith()
   const running = nats.start(`object sync dir ${bucket}`, {cwd})
   await until(() => running.stdout().includes('put '))
   running.kill('SIGINT')
   expect(await running.done).toMatchObject({code: 130})
+
   const list = await (await objects.create(bucket)).list()
-  expect(Object.keys(await objects.chunks(bucket)).sort()).toEqual(list.map(({nuid}) => nuid).sort())
+  expect(Object.keys(await objects.chunks(bucket)).sort()).toEqual(
+    list.map(({nuid}) => nuid).sort(),
+  )
 })
 
 test('sync --down does not write outside the folder', async () => {
   const cwd = createFolder({})
   const bad = ['../out', '/tmp/natscli-out', 'a/../../out', './x', 'a//b', 'nul\0', 'up/x', 'here']
-  const bucket = await bucketWith({good: 'good', ...Object.fromEntries(bad.map((name) => [name, 'bad']))})
+  const bucket = await bucketWith({
+    good: 'good',
+    ...Object.fromEntries(bad.map((name) => [name, 'bad'])),
+  })
   const outside = temporaryFolder()
   writeFileSync(join(outside, 'target'), 'untouched')
   symlinkSync(outside, join(cwd, 'dir', 'up'))
   symlinkSync(join(outside, 'target'), join(cwd, 'dir', 'here'))
+
   const {stdout, stderr, code} = await nats(`object sync dir ${bucket} --down`, {cwd})
-  for (const name of bad) expect(stderr).toContain(`${JSON.stringify(name)} is no place in the folder`)
+  for (const name of bad) {
+    expect(stderr).toContain(`${JSON.stringify(name)} is no place in the folder`)
+  }
+
   expect(stderr).toContain(`${bad.length} of ${bad.length + 1} failed`)
   expect(stdout).toContain('get good (4 B)\n')
   expect(code).toBe(9)
@@ -105,6 +137,7 @@ test('sync --down reports a damaged object, and gets the others', async () => {
   const bucket = await bucketWith({bad: 'bad', good: 'good'})
   const {meta} = await objects.raw(bucket, 'bad')
   await objects.client.api(`STREAM.PURGE.OBJ_${bucket}`, {filter: `$O.${bucket}.C.${meta.nuid}`})
+
   const {stdout, code} = await nats(`object sync dir ${bucket} --down --json`, {cwd})
   expect(actions(stdout)).toEqual([
     {action: 'get', name: 'bad', size: 3, error: expect.stringContaining('has lost chunks')},
@@ -123,9 +156,13 @@ test('sync --delete shows in a terminal what it deletes, and asks', async () => 
     running.write(`${answer}\r`)
     return running.done
   }
+
   const declined = await ask('', /Delete 1 object in bucket B\d+\?/, 'n')
   expect(declined.stdout).toMatch(/^delete older \(5 B\)\r\n/)
-  expect(declined).toMatchObject({code: 1, stdout: expect.stringContaining('aborted, nothing changed')})
+  expect(declined).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('aborted, nothing changed'),
+  })
   expect(await objects.digest(bucket, 'older')).toBe(sha256('older'))
   expect((await ask('--down', /Delete 1 file in /, 'y')).code).toBe(0)
   expect(textsOf(cwd)).toEqual({same: 'same', older: 'older'})
@@ -133,10 +170,14 @@ test('sync --delete shows in a terminal what it deletes, and asks', async () => 
 
 test('sync --down --delete keeps a file that was changed while it asked', async () => {
   const cwd = createFolder({same: 'same', old: 'old'})
-  const running = nats.inTerminal(`object sync dir ${await bucketWith({same: 'same'})} --down --delete`, {cwd})
+  const running = nats.inTerminal(
+    `object sync dir ${await bucketWith({same: 'same'})} --down --delete`,
+    {cwd},
+  )
   await running.waitFor('stdout', /Delete 1 file in /)
   writeFileSync(join(cwd, 'dir', 'old'), 'changed')
   running.write('y\r')
+
   const {stdout, code} = await running.done
   expect(stdout).toContain('Failed: delete old: the file was changed in the meantime')
   expect(code).toBe(9)
@@ -150,6 +191,7 @@ test('sync --delete keeps an object that was replaced while it asked', async () 
   await running.waitFor('stdout', /Delete 1 object in /)
   await objects.put(bucket, 'old', 'new')
   running.write('y\r')
+
   const {stdout, code} = await running.done
   expect(stdout).toContain(`Failed: delete old: ${bucket} > old has changed`)
   expect(code).toBe(9)

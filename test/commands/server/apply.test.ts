@@ -19,7 +19,9 @@ buckets:
       logo: {file: logo.txt}
 `
 
-/** A folder with files. `save` replaces a file in the same way as editors, by renaming a new one. */
+/**
+ * A folder with files. `save` replaces a file in the same way as editors, by renaming a new one.
+ */
 function workspace(files: {[name: string]: string}) {
   const folder = temporaryFolder()
   const save = (name: string, text: string) => {
@@ -37,7 +39,11 @@ describe('server exec --apply', () => {
   test('runs the command when everything exists', async () => {
     const {folder} = workspace({'nats.yaml': FILE, 'logo.txt': 'logo'})
     const script = `${NATS} stream ls --names; ${NATS} kv get CONFIG theme --raw; ${NATS} kv get CONFIG logo --raw`
-    expect(await exec(folder, [], script)).toMatchObject({stdout: 'KV_CONFIG\nORDERS\ndarklogo', stderr: '', code: 0})
+    expect(await exec(folder, [], script)).toMatchObject({
+      stdout: 'KV_CONFIG\nORDERS\ndarklogo',
+      stderr: '',
+      code: 0,
+    })
   })
 
   test.each([
@@ -70,9 +76,15 @@ describe('server exec --apply', () => {
 
   test('creates replicas in a cluster', async () => {
     const {folder} = workspace({
-      'nats.yaml': 'streams: [{name: S, replicas: 3}]\nbuckets: [{name: B, replicas: 3, keys: {a: b}}]',
+      'nats.yaml':
+        'streams: [{name: S, replicas: 3}]\nbuckets: [{name: B, replicas: 3, keys: {a: b}}]',
     })
-    const {stdout, stderr, code} = await exec(folder, ['--cluster', '3'], `${NATS} kv get B a --raw`)
+
+    const {stdout, stderr, code} = await exec(
+      folder,
+      ['--cluster', '3'],
+      `${NATS} kv get B a --raw`,
+    )
     expect([stdout, stderr, code]).toEqual(['b', '', 0])
   })
 })
@@ -100,10 +112,17 @@ test('server run --apply applies files again when they change', async () => {
   // Nothing is deleted without a question.
   expect((await nats(['pub', '--jetstream', 'orders.new', 'hello', '-s', url])).code).toBe(0)
   save('nats.yaml', FILE.replace('subjects', 'storage: memory\n    subjects'))
-  await running.waitFor('stderr', /deletes 1 message\n.*not applied\. To apply them: (nats apply .*)\n/)
+  await running.waitFor(
+    'stderr',
+    /deletes 1 message\n.*not applied\. To apply them: (nats apply .*)\n/,
+  )
+
   const [, command = ''] = /To apply them: nats (.*)\n/.exec(running.stderr()) ?? []
   const applied = await nats([...command.split(' '), '--yes', '--allow-delete', 'ORDERS'])
-  expect(applied).toMatchObject({stdout: expect.stringContaining('Recreated stream ORDERS'), code: 0})
+  expect(applied).toMatchObject({
+    stdout: expect.stringContaining('Recreated stream ORDERS'),
+    code: 0,
+  })
 
   running.kill()
   const {stdout, code} = await running.done

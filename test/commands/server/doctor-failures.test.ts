@@ -16,7 +16,9 @@ beforeAll(async () => {
   await app.createStream('BILLS', {num_replicas: 1})
 })
 
-testRefusals('server doctor', [['--check clocks --archive a.zip', 'an archive does not show how the clocks']])
+testRefusals('server doctor', [
+  ['--check clocks --archive a.zip', 'an archive does not show how the clocks'],
+])
 
 test('reports no problems for a healthy system', async () => {
   await expect
@@ -25,8 +27,14 @@ test('reports no problems for a healthy system', async () => {
 })
 
 test('finds servers near their storage limit', async () => {
-  await app.store(Array.from({length: 9}, () => ({subject: 'bills.new', body: Buffer.alloc(100_000)})))
-  await finds(system.nats, [['storage', 'warning', 'N', 'storage: 879 KiB of 1.0 MiB (85%)']], '--usage-warn 80')
+  await app.store(
+    Array.from({length: 9}, () => ({subject: 'bills.new', body: Buffer.alloc(100_000)})),
+  )
+  await finds(
+    system.nats,
+    [['storage', 'warning', 'N', 'storage: 879 KiB of 1.0 MiB (85%)']],
+    '--usage-warn 80',
+  )
 })
 
 test('finds a hung server', async () => {
@@ -34,6 +42,7 @@ test('finds a hung server', async () => {
   await last!.freeze()
   const others = system.url.split(',').slice(0, 2).join(',')
   system.nats = system.nats.on(() => others)
+
   await finds(system.nats, [
     ['servers', 'critical', 'N3', 'it did not answer, though it is connected to 2 servers'],
     ['members', 'warning', 'N3', 'offline'],

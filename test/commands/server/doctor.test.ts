@@ -13,8 +13,8 @@ import {NOWHERE} from '../../support/servers/nowhere.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
 
-// A system with many problems. The old server is not in the cluster, because a JetStream leader of 2.10 adds removed
-// members again.
+// A system with many problems. The old server is not in the cluster, because a JetStream leader of
+// 2.10 adds removed members again.
 
 let system: System
 let client: Client
@@ -27,6 +27,7 @@ beforeAll(async () => {
     max_payload: 100KB
     max_pending: 100KB
     websocket { listen: "127.0.0.1:-1", ${tlsConfig(certificate)} }`
+
   const config = (name: string) => `${name === 'N1' ? first : ''}
     accounts {
       SYS { users: [{user: sys, password: p}] }
@@ -63,6 +64,7 @@ test('finds slow consumers and busy cores', async () => {
   socket.write('CONNECT {"user":"app","pass":"p","verbose":false}\r\nSUB flood 1\r\nPING\r\n')
   await new Promise((resolve) => socket.once('data', resolve))
   socket.pause()
+
   const flood = setInterval(() => {
     for (let i = 0; i < 100; i++) client.nc.publish('flood', Buffer.alloc(50_000))
   }, 10)
@@ -82,13 +84,25 @@ test('finds rare problems in modified answers', async () => {
   // biome-ignore lint/suspicious/noExplicitAny: answers have different types
   const change = ({server, data}: {server: ServerInfo; data: any}) => {
     if (server.name === 'N1' && data.jetstream) data.jetstream.meta.pending = 5000
-    if (server.name === 'N2') server.time = new Date(Date.parse(server.time) - 3_600_000).toISOString()
-    if (server.name === 'N2' && data.routes?.[0])
+    if (server.name === 'N2') {
+      server.time = new Date(Date.parse(server.time) - 3_600_000).toISOString()
+    }
+
+    if (server.name === 'N2' && data.routes?.[0]) {
       data.routes = data.routes.filter((route: {remote_name: string}) => route.remote_name !== 'N3')
-    if (data.jetstream?.config) data.jetstream.config.store_dir = server.name === 'N2' ? '/other' : '/data'
-    for (const stream of data.account_details?.[0]?.stream_detail ?? [])
-      for (const replica of stream.cluster.replicas ?? []) Object.assign(replica, {current: false, lag: 5000})
+    }
+
+    if (data.jetstream?.config) {
+      data.jetstream.config.store_dir = server.name === 'N2' ? '/other' : '/data'
+    }
+
+    for (const stream of data.account_details?.[0]?.stream_detail ?? []) {
+      for (const replica of stream.cluster.replicas ?? []) {
+        Object.assign(replica, {current: false, lag: 5000})
+      }
+    }
   }
+
   const servers: Servers = {
     ask: (question, read) =>
       live.ask(question, (answer) => {
@@ -96,10 +110,16 @@ test('finds rare problems in modified answers', async () => {
         read(answer)
       }),
   }
-  const {findings} = diagnose(await readWholeSystem(servers), ['routes', 'replicas', 'api', 'clocks', 'folders'], {
-    usage: 0.9,
-    expiry: 0,
-  })
+
+  const {findings} = diagnose(
+    await readWholeSystem(servers),
+    ['routes', 'replicas', 'api', 'clocks', 'folders'],
+    {
+      usage: 0.9,
+      expiry: 0,
+    },
+  )
+
   expect(findings.map(({object, evidence}) => `${object}: ${evidence}`)).toEqual([
     'N2 and N3: both are in cluster C1',
     expect.stringMatching(/^FULL in account APP: N\d is 5,000 operations behind$/),
@@ -115,9 +135,13 @@ const NOT_A_MEMBER = 10044
 test('finds data of a removed member', async () => {
   await system.servers[2]!.stop()
   const {nc} = await connectTo(system.url)
-  // The request fails until JetStream has a leader again. A removal may succeed although its answer came too late.
+
+  // The request fails until JetStream has a leader again. A removal may succeed although its answer
+  // came too late.
   await until(async () => {
-    const answer = await nc.request('$JS.API.SERVER.REMOVE', '{"peer":"N3"}', {timeout: 500}).catch(() => undefined)
+    const answer = await nc
+      .request('$JS.API.SERVER.REMOVE', '{"peer":"N3"}', {timeout: 500})
+      .catch(() => undefined)
     const {success, error} = answer?.json<{success?: boolean; error?: {err_code: number}}>() ?? {}
     return success || error?.err_code === NOT_A_MEMBER
   })
@@ -140,14 +164,25 @@ test('finds disconnected clusters', async () => {
 test('a consumer with max_deliver and no stream for dead letters is only a note', async () => {
   const accounts =
     'APP {jetstream: enabled, users: [{user: app, password: p}]}, $SYS {users: [{user: sys, password: p}]}'
-  const server = await startServer({config: `jetstream: enabled\nno_auth_user: app\naccounts {${accounts}}`})
-  await server.nats.each(['stream add A --subjects a --defaults', 'consumer add A C --pull --max-deliver 5 --defaults'])
+  const server = await startServer({
+    config: `jetstream: enabled\nno_auth_user: app\naccounts {${accounts}}`,
+  })
+  await server.nats.each([
+    'stream add A --subjects a --defaults',
+    'consumer add A C --pull --max-deliver 5 --defaults',
+  ])
+
   const doctor = 'server doctor --user sys --password p'
 
   const {stdout, code} = await server.nats(`${doctor} --skip cpu`)
   expect(stdout).toMatch(/^NOTE Consumers that give up.*→ nats dead-letters setup\n\nAll is well/s)
   expect(code).toBe(0)
   const notes = [{check: 'no-dead-letters', object: 'account APP'}]
-  expect(await server.nats.json(`${doctor} --skip cpu`)).toMatchObject({status: 'ok', findings: [], notes})
+
+  expect(await server.nats.json(`${doctor} --skip cpu`)).toMatchObject({
+    status: 'ok',
+    findings: [],
+    notes,
+  })
   expect((await server.nats(`${doctor} --check no-dead-letters`)).code).toBe(1)
 })

@@ -20,7 +20,10 @@ test('runs the command with a temporary server, stdin and stdout', async () => {
 })
 
 test('passes arguments unchanged', async () => {
-  const {stdout, code} = await nats(exec('printf', '%s|', '--json', '-j', '--', '', 'a b', '--help'), {env})
+  const {stdout, code} = await nats(
+    exec('printf', '%s|', '--json', '-j', '--', '', 'a b', '--help'),
+    {env},
+  )
   expect(stdout).toBe('--json|-j|--||a b|--help|')
   expect(code).toBe(0)
 })
@@ -55,12 +58,17 @@ test('passes signals to the command, and waits for it', async () => {
   const outcome = async (signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP') => {
     // The command needs its server for more than a second after the signal.
     const trap = `trap 'sleep 1.2; ${NATS} rtt >/dev/null && echo done; exit 7' ${signal.slice(3)}`
-    const running = nats.start(exec('bash', '-c', `${trap}; echo ready; while :; do sleep 0.05; done`), {env})
+    const running = nats.start(
+      exec('bash', '-c', `${trap}; echo ready; while :; do sleep 0.05; done`),
+      {env},
+    )
     await running.waitFor('stdout', /ready/)
     running.kill(signal)
+
     const {stdout, stderr, code} = await running.done
     return {signal, stdout, stderr, code}
   }
+
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
   const expected = signals.map((signal) => ({signal, stdout: 'ready\ndone\n', stderr: '', code: 7}))
   expect(await Promise.all(signals.map(outcome))).toEqual(expected)
@@ -72,6 +80,7 @@ test('Ctrl+C in a terminal reaches the command once', async () => {
   const terminal = nats.inTerminal(exec('bash', '-c', count), {env})
   await terminal.waitFor('stdout', /ready/)
   terminal.write('\u0003')
+
   const {stdout, code} = await terminal.done
   expect(stdout).toContain('got 1')
   expect(code).toBe(1)
@@ -83,7 +92,9 @@ test('the server stops when the program is killed', async () => {
   const url = running.stdout().trim()
   expect((await nats(['pub', 'probe', '', '-q', '-s', url])).code).toBe(0)
   running.kill('SIGKILL')
-  await expect.poll(async () => (await nats(['pub', 'probe', '', '-q', '-s', url])).code, {timeout: 10_000}).not.toBe(0)
+  await expect
+    .poll(async () => (await nats(['pub', 'probe', '', '-q', '-s', url])).code, {timeout: 10_000})
+    .not.toBe(0)
 })
 
 test('reports a server that ends before the command', async () => {
@@ -94,7 +105,11 @@ test('reports a server that ends before the command', async () => {
     done 2>/dev/null
     read line; exit 4
   `
-  const running = nats.start(['server', 'exec', '--name', 'lab', '--', 'sh', '-c', script], {env, stdin: ''})
+
+  const running = nats.start(['server', 'exec', '--name', 'lab', '--', 'sh', '-c', script], {
+    env,
+    stdin: '',
+  })
   await running.waitFor('stderr', /^\d\d:\d\d:\d\d lab was killed by SIGKILL\n$/)
   running.end()
   expect((await running.done).code).toBe(4)
@@ -108,7 +123,11 @@ test('requires a command', async () => {
 
 describe('inside', () => {
   /** Runs lines of sh inside, where the selected context `prod` would break every command. */
-  async function runInside(lines: string[], flags: string[] = [], variables: {[name: string]: string} = {}) {
+  async function runInside(
+    lines: string[],
+    flags: string[] = [],
+    variables: {[name: string]: string} = {},
+  ) {
     const home = temporaryFolder()
     const settings = `--user ann --password ${randomUUID()} --tlsfirst --js-domain far`
     await nats(`context add prod --server nats://127.0.0.1:1 ${settings}`, {home})
@@ -117,14 +136,24 @@ describe('inside', () => {
     const words = ['server', 'exec', '--jetstream', ...flags, '--', 'sh', '-c', script]
     return nats(words, {home, env: {...env, ...variables}, timeout: 60_000})
   }
+
   const ADD = 'nats stream add S --subjects s --defaults >/dev/null'
 
-  test.each([[[]], [['--cluster', '3']]])('streams and the system account are available %j', async (flags) => {
-    const lines = [ADD, 'nats server doctor --skip cpu', 'nats server list --json', 'nats stream ls --names']
-    const {stdout, stderr, code} = await runInside(lines, flags)
-    expect({stderr, code}).toEqual({stderr: '', code: 0})
-    expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
-  })
+  test.each([[[]], [['--cluster', '3']]])(
+    'streams and the system account are available %j',
+    async (flags) => {
+      const lines = [
+        ADD,
+        'nats server doctor --skip cpu',
+        'nats server list --json',
+        'nats stream ls --names',
+      ]
+
+      const {stdout, stderr, code} = await runInside(lines, flags)
+      expect({stderr, code}).toEqual({stderr: '', code: 0})
+      expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
+    },
+  )
 
   test('each command uses the account that it is about', async () => {
     const {stdout, code} = await runInside([
@@ -139,11 +168,17 @@ describe('inside', () => {
   })
 
   test('variables for other servers are removed, also for --apply', async () => {
-    const names = 'USER PASSWORD TOKEN CREDS NKEY JWT SEED CERT KEY CA SOCKS_PROXY CONTEXT'.split(' ')
+    const names = 'USER PASSWORD TOKEN CREDS NKEY JWT SEED CERT KEY CA SOCKS_PROXY CONTEXT'.split(
+      ' ',
+    )
     const variables = Object.fromEntries(names.map((name) => [`NATS_${name}`, 'outside']))
-    const kept = JSON.stringify({named: 'outside', saved: {name: 'outside', context: {tls_first: true}}})
+    const kept = JSON.stringify({
+      named: 'outside',
+      saved: {name: 'outside', context: {tls_first: true}},
+    })
     const file = join(temporaryFolder(), 'nats.yaml')
     writeFileSync(file, 'streams: [{name: S}]')
+
     const {stdout, code} = await runInside(['nats stream ls --names', 'env'], ['--apply', file], {
       ...variables,
       NATS_SHELL_CONTEXT: kept,
@@ -156,18 +191,31 @@ describe('inside', () => {
 
   test('a context applies if it is named or selected there', async () => {
     const show = (flags = '') => `nats context explain ${flags} | grep -c far || true`
-    const lines = [show(), show('--context prod'), `NATS_CONTEXT=prod ${show()}`, `(unset NATS_URL; ${show()})`]
+    const lines = [
+      show(),
+      show('--context prod'),
+      `NATS_CONTEXT=prod ${show()}`,
+      `(unset NATS_URL; ${show()})`,
+    ]
+
     const {stdout} = await runInside([...lines, 'nats context select prod >/dev/null', show()])
     expect(stdout).toBe('0\n1\n1\n1\n1\n')
   })
 
   test('commands with a login work', async () => {
-    const lines = ['nats rtt --token any', 'nats context add app --user app --password any --select', ADD]
+    const lines = [
+      'nats rtt --token any',
+      'nats context add app --user app --password any --select',
+      ADD,
+    ]
     expect((await runInside([...lines, 'nats server ping'])).code).toBe(0)
   })
 
   test('with --no-system-account, the server accepts any login', async () => {
-    const lines = ['NATS_SERVER_EXEC= nats rtt --no-context --user app --password any', 'nats server list']
+    const lines = [
+      'NATS_SERVER_EXEC= nats rtt --no-context --user app --password any',
+      'nats server list',
+    ]
     const {stderr, code} = await runInside(lines, ['--no-system-account'])
     expect(stderr).toContain('this command needs a system account user')
     expect(code).toBe(4)

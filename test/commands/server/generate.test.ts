@@ -9,7 +9,9 @@ import {nats} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {installedServer, type ServerVersion} from '../../support/servers/versions.ts'
 
-const SERVERS = await Promise.all((['2.9', '2.10', 'newest'] satisfies ServerVersion[]).map(installedServer))
+const SERVERS = await Promise.all(
+  (['2.9', '2.10', 'newest'] satisfies ServerVersion[]).map(installedServer),
+)
 const env = {NATS_SERVER_BIN: SERVERS[2]!}
 
 const isFree = (port: number) =>
@@ -18,7 +20,10 @@ const isFree = (port: number) =>
     listener.listen(port, '127.0.0.1', () => listener.close(() => resolve(true)))
   })
 
-/** Finds a free port below the ephemeral range. The ports that templates derive from it are free, too. */
+/**
+ * Finds a free port below the ephemeral range. The ports that templates derive from it are free,
+ * too.
+ */
 async function freePort(): Promise<number> {
   for (;;) {
     const port = 10_000 + Math.floor(Math.random() * 15_000)
@@ -31,16 +36,30 @@ async function freePort(): Promise<number> {
 async function started(template: string, ...flags: string[]) {
   const cwd = temporaryFolder()
   const port = String(await freePort())
-  const {files} = await nats.json(['server', 'generate', cwd, '--template', template, '--port', port, ...flags])
+  const {files} = await nats.json([
+    'server',
+    'generate',
+    cwd,
+    '--template',
+    template,
+    '--port',
+    port,
+    ...flags,
+  ])
   expect(readdirSync(cwd).sort()).toEqual(files.sort())
+
   const configs = readdirSync(cwd).filter((file) => file.endsWith('.conf'))
   // The newest server validates them when it starts below.
-  for (const server of SERVERS.slice(0, 2))
+  for (const server of SERVERS.slice(0, 2)) {
     for (const config of configs) {
       const {stderr, status} = spawnSync(server!, ['-t', '-c', config], {cwd, encoding: 'utf8'})
       expect({stderr, status}).toEqual({stderr: expect.stringContaining('is valid'), status: 0})
     }
-  const running = configs.map((config) => nats.start(['server', 'run', '--config', config], {cwd, env}))
+  }
+
+  const running = configs.map((config) =>
+    nats.start(['server', 'run', '--config', config], {cwd, env}),
+  )
   await Promise.all(running.map((server) => server.waitFor('stdout', /\n/)))
   return {cwd, count: configs.length}
 }
@@ -54,9 +73,11 @@ test.each([['development'], ['cluster'], ['operator'], ['tls']])(
       const {cert, key} = await authority.issue('server')
       flags.push('--cert', cert, '--key', key, '--ca', authority.ca)
     }
+
     const {cwd, count} = await started(template, ...flags)
     const app = (words: string) => nats(`${words} --context ./app.json`, {cwd})
     const add = () => app(`stream add S --subjects s --replicas ${count} --defaults`)
+
     // A cluster has no leader at first.
     await expect.poll(async () => (await add()).code, {timeout: 100_000}).toBe(0)
     expect((await app('publish s hello --jetstream')).code).toBe(0)
@@ -70,7 +91,9 @@ test('a message reaches the hub from the leaf node', async () => {
   const {cwd} = await started('leafnode')
   const hub = nats.start('subscribe greetings --raw --count 1 --context ./hub.json', {cwd})
   const publish = () => nats('publish greetings hello --context ./app.json', {cwd})
-  await expect.poll(async () => (await publish()).code === 0 && hub.stdout(), {timeout: 100_000}).toBe('hello\n')
+  await expect
+    .poll(async () => (await publish()).code === 0 && hub.stdout(), {timeout: 100_000})
+    .toBe('hello\n')
 })
 
 test('replaces files only after confirmation', async () => {
@@ -85,7 +108,11 @@ test('replaces files only after confirmation', async () => {
 
 test('servers on several hosts connect by name, and require a login', async () => {
   const cwd = temporaryFolder()
-  await nats('server generate x --template cluster --name east --hosts a.example,b.example,c.example', {cwd})
+  await nats(
+    'server generate x --template cluster --name east --hosts a.example,b.example,c.example',
+    {cwd},
+  )
+
   const config = readFileSync(join(cwd, 'x', 'east-2.conf'), 'utf8')
   expect(config).toContain('listen: "0.0.0.0:4222"')
   expect(config.match(/@[abc]\.example:6222"/g)).toHaveLength(3)
@@ -101,7 +128,12 @@ test('prompts for the template and the folder', async () => {
   await terminal.waitFor('stdout', /Folder to write to/)
   terminal.write('\r')
   expect((await terminal.done).code).toBe(0)
-  expect(readdirSync(join(cwd, 'development')).sort()).toEqual(['app.json', 'local.conf', 'sys.json'])
+
+  expect(readdirSync(join(cwd, 'development')).sort()).toEqual([
+    'app.json',
+    'local.conf',
+    'sys.json',
+  ])
 })
 
 test('lists the templates', async () => {
@@ -115,10 +147,19 @@ testRefusals('server generate', [
   ['x --template other', '--template'],
   ['x --template cluster --hosts a,b', '--hosts: 2 hosts for 3 servers; give one, or one for each'],
   ['x --template cluster --hosts a:1', '--hosts: "a:1" is not a host name or IPv4 address'],
-  ['x --template cluster --name a/b', '--name: "a/b" is invalid: use only letters, digits, - and _'],
-  ['x --template cluster --port 65000', '--port: "65000" is not a port for clients; give a number from 1 to 60000'],
+  [
+    'x --template cluster --name a/b',
+    '--name: "a/b" is invalid: use only letters, digits, - and _',
+  ],
+  [
+    'x --template cluster --port 65000',
+    '--port: "65000" is not a port for clients; give a number from 1 to 60000',
+  ],
   ['x --template cluster --operator O', '--operator is for the template operator'],
   ['x --template cluster --cert x', '--cert, --key and --ca are for the template tls'],
-  ['x --template tls', 'cannot prompt for "Certificate of the server"\nnats: hint: pass --cert instead'],
+  [
+    'x --template tls',
+    'cannot prompt for "Certificate of the server"\nnats: hint: pass --cert instead',
+  ],
   ['x --template tls --cert /none --key /none', '--cert: cannot read the file "/none"'],
 ])

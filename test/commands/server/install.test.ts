@@ -31,7 +31,9 @@ describe('the release', () => {
     const {stdout, stderr, code} = await nats(install, {env})
     const file = join(cache, release.version, 'nats-server')
     expect(stdout).toBe(`Installed nats-server ${release.version}: ${file}\n`)
-    expect(stderr).toMatch(/^\d\d:\d\d:\d\d downloading the release from http:\/\/127\.0\.0\.1:\d+\n$/)
+    expect(stderr).toMatch(
+      /^\d\d:\d\d:\d\d downloading the release from http:\/\/127\.0\.0\.1:\d+\n$/,
+    )
     expect(code).toBe(0)
     expect(requests[0]).toBe('/latest')
     expect(await left()).toEqual([release.version])
@@ -45,6 +47,7 @@ describe('the release', () => {
     const results = await Promise.all([nats(install, {env}), nats(versioned, {env})])
     expect(results.map(({code}) => code)).toEqual([0, 0])
     expect(await left()).toEqual([release.version])
+
     const before = requests.length
     const {stdout, code} = await nats([...versioned, '--json'], {env})
     expect(JSON.parse(stdout)).toMatchObject({version: release.version, source: 'cache'})
@@ -59,7 +62,9 @@ describe('the release', () => {
     const {env, left} = await target(url)
     const {stdout, stderr, code} = await nats(install, {env})
     expect(stdout).toBe('')
-    expect(stderr).toMatch(/error: \S+\.tar\.gz has a wrong checksum: its SHA-256 is [0-9a-f]{64}, not [0-9a-f]{64}/)
+    expect(stderr).toMatch(
+      /error: \S+\.tar\.gz has a wrong checksum: its SHA-256 is [0-9a-f]{64}, not [0-9a-f]{64}/,
+    )
     expect(code).toBe(1)
     expect(await left()).toEqual([])
   })
@@ -95,7 +100,9 @@ describe('the release', () => {
     )
     const {env, left} = await target(url)
     const running = nats.start([...install, '--timeout', '1m'], {env})
-    await expect.poll(() => requests, {timeout: 10_000}).toContain(`/download/v${release.version}/${release.name}`)
+    await expect
+      .poll(() => requests, {timeout: 10_000})
+      .toContain(`/download/v${release.version}/${release.name}`)
     expect(await left()).toHaveLength(1)
     running.kill(signal)
     expect((await running.done).code).toBe(exitCode)
@@ -112,7 +119,10 @@ describe('the release', () => {
   })
 
   test('must support this system', async () => {
-    const {url} = await serveRelease({...release, sums: `${'0'.repeat(64)}  nats-server-v1-plan9.tar.gz\n`})
+    const {url} = await serveRelease({
+      ...release,
+      sums: `${'0'.repeat(64)}  nats-server-v1-plan9.tar.gz\n`,
+    })
     const {env} = await target(url)
     const {stderr, code} = await nats(install, {env})
     expect(stderr).toContain(`has no ${release.name}`)
@@ -141,11 +151,15 @@ test('rejects an invalid version', async () => {
 
 test("installs Debian's package with apt", async () => {
   const {cache, env, left} = await target('')
-  const {stdout, stderr, code} = await nats([...install, '--suite', 'trixie', '--timeout', '30s', '--json'], {
-    env: {...env, PATH: process.env.PATH},
-    timeout: 110_000,
-  })
+  const {stdout, stderr, code} = await nats(
+    [...install, '--suite', 'trixie', '--timeout', '30s', '--json'],
+    {
+      env: {...env, PATH: process.env.PATH},
+      timeout: 110_000,
+    },
+  )
   expect(stderr).toBe('')
+
   const {version, path: file, source} = JSON.parse(stdout)
   expect(version).toMatch(/^2\.10\.\d+$/)
   expect(source).toBe('package')
@@ -155,7 +169,9 @@ test("installs Debian's package with apt", async () => {
 })
 
 // The commands always search these folders. With a server there, they would not install one.
-const isMissing = ['/usr/sbin', '/usr/local/sbin'].every((folder) => !existsSync(join(folder, 'nats-server')))
+const isMissing = ['/usr/sbin', '/usr/local/sbin'].every(
+  (folder) => !existsSync(join(folder, 'nats-server')),
+)
 
 describe.runIf(isMissing)('without a server', () => {
   test('server exec explains how to install one if it cannot prompt', async () => {
@@ -163,9 +179,17 @@ describe.runIf(isMissing)('without a server', () => {
     const {stdout, stderr, code} = await nats('server exec -- true', {env})
     expect(stdout).toBe('')
     expect(stderr).toMatch(/error: no nats-server found in PATH or .*cache/)
-    for (const way of ['--install', 'NATS_SERVER_INSTALL=1', 'nats server install', '--binary', 'NATS_SERVER_BIN']) {
+
+    for (const way of [
+      '--install',
+      'NATS_SERVER_INSTALL=1',
+      'nats server install',
+      '--binary',
+      'NATS_SERVER_BIN',
+    ]) {
       expect(stderr).toContain(way)
     }
+
     expect(code).toBe(2)
   })
 
@@ -185,7 +209,9 @@ describe.runIf(isMissing)('without a server', () => {
     const {url} = await serveRelease(release)
     const {cache, env} = await target(url)
     const command = ['--', 'sh', '-c', 'echo $NATS_URL']
-    const {stdout, stderr, code} = await nats(['server', 'exec', ...flags, ...command], {env: {...env, ...variables}})
+    const {stdout, stderr, code} = await nats(['server', 'exec', ...flags, ...command], {
+      env: {...env, ...variables},
+    })
     expect(stdout).toMatch(/^nats:\/\/127\.0\.0\.1:\d+\n$/)
     expect(stderr).toContain(`installed nats-server ${release.version} in ${cache}`)
     expect(code).toBe(0)
@@ -200,9 +226,11 @@ describe.runIf(isMissing)('without a server', () => {
     const terminal = nats.inTerminal("server exec -- sh -c 'echo at $NATS_URL'", {env, cols: 200})
     await terminal.waitFor('stdout', /nats-server is not installed\. Install it in .*cache.*\?/)
     terminal.write(`${answer}\r`)
+
     const {stdout, code} = await terminal.done
     if (exitCode === 0) expect(stdout).toMatch(/at nats:/)
     else expect(stdout).toMatch(/aborted, nothing changed/)
+
     expect(code).toBe(exitCode)
   })
 })

@@ -21,19 +21,26 @@ test('server graph plots a server, and needs a terminal', async () => {
     await running.waitFor('stdout', new RegExp(caption!))
     running.write('\u0003')
     const {stdout, code} = await running.done
-    expect({stdout, code}).toEqual({stdout: expect.stringContaining('Server Statistics for old'), code: 0})
+    expect({stdout, code}).toEqual({
+      stdout: expect.stringContaining('Server Statistics for old'),
+      code: 0,
+    })
   }
   await system.fails('server graph old', 2, 'a graph can be drawn at a terminal only')
 })
 
 test('top and graph need no name for a single server', async () => {
   expect(await system.json('top -r 1')).toMatchObject({server: {server_name: 'old'}})
-  expect(await system.inTerminal('server graph').waitFor('stdout', /Server Statistics for old/)).toBeUndefined()
+  expect(
+    await system.inTerminal('server graph').waitFor('stdout', /Server Statistics for old/),
+  ).toBeUndefined()
 })
 
 test('reports accounts without connections', async () => {
   const accounts = await system.json('server report accounts --all')
-  expect(accounts).toContainEqual(expect.objectContaining({account: '$G', connections: 0, connection_info: []}))
+  expect(accounts).toContainEqual(
+    expect.objectContaining({account: '$G', connections: 0, connection_info: []}),
+  )
 })
 
 test('commands for clusters report that there is no cluster', async () => {
@@ -44,6 +51,10 @@ test('commands for clusters report that there is no cluster', async () => {
 })
 
 test('server config reload reports that JetStream is lost', async () => {
-  const {stdout} = await system.fails('server config reload old --force', 10, 'server old has lost JetStream')
+  const {stdout} = await system.fails(
+    'server config reload old --force',
+    10,
+    'server old has lost JetStream',
+  )
   expect(stdout).toContain('JetStream: false')
 })

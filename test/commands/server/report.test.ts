@@ -42,7 +42,10 @@ async function crowd(url: string, count: number): Promise<void> {
     Array.from({length: count}, async (_, i) => {
       const socket = dial({host, port: Number(port)})
       atEnd(() => void socket.destroy())
-      socket.write(`CONNECT {"user":"app","pass":"p","verbose":false,"name":"c${i}"}\r\nSUB crowd.${i} 1\r\nPING\r\n`)
+      socket.write(
+        `CONNECT {"user":"app","pass":"p","verbose":false,"name":"c${i}"}\r\nSUB crowd.${i} 1\r\nPING\r\n`,
+      )
+
       let text = ''
       for await (const chunk of socket.iterator({destroyOnReturn: false})) {
         text += chunk
@@ -55,7 +58,9 @@ async function crowd(url: string, count: number): Promise<void> {
 describe('connections', () => {
   beforeAll(async () => {
     await crowd(system.servers[0]!.url, 1100)
-    const busy = await connectTo(system.servers[1]!.url.replace('://', '://app:p@'), {name: 'busy, "very"'})
+    const busy = await connectTo(system.servers[1]!.url.replace('://', '://app:p@'), {
+      name: 'busy, "very"',
+    })
     for (const subject of ['a', 'b', 'c']) busy.nc.subscribe(subject)
     await busy.nc.flush()
   })
@@ -64,8 +69,12 @@ describe('connections', () => {
     const {stdout, code} = await report('connections --account APP --top 2 -R')
     expect(code).toBe(0)
     expect(stdout).toMatch(/Top 2 Connections out of 1,1\d\d by subs/)
-    expect(stdout).toMatch(/CID .* Name .* Server .* Cluster .* IP .* Account .* Uptime .* In Msgs .* Subs /)
-    expect(stdout.split('\n').find((line) => line.includes('APP'))).toMatch(/ busy, "very" .* N2 .* 3 /)
+    expect(stdout).toMatch(
+      /CID .* Name .* Server .* Cluster .* IP .* Account .* Uptime .* In Msgs .* Subs /,
+    )
+    expect(stdout.split('\n').find((line) => line.includes('APP'))).toMatch(
+      / busy, "very" .* N2 .* 3 /,
+    )
     expect(stdout).toMatch(/Totals for 1,1\d\d connections/)
     expect(stdout).toMatch(/ N1 .* C1 .* 1,10\d /)
   })
@@ -90,7 +99,11 @@ describe('connections', () => {
   })
 
   test('are not selected by a field that none of them has', async () => {
-    await system.nats.fails('server report connections --filter in_mgs!=0', 2, 'no connection has the field in_mgs')
+    await system.nats.fails(
+      'server report connections --filter in_mgs!=0',
+      2,
+      'no connection has the field in_mgs',
+    )
   })
 
   test('include closed ones', async () => {
@@ -100,7 +113,9 @@ describe('connections', () => {
   })
 
   test('are visible to their account', async () => {
-    expect(await system.app.json('account report connections --subject crowd.7')).toMatchObject([{name: 'c7'}])
+    expect(await system.app.json('account report connections --subject crowd.7')).toMatchObject([
+      {name: 'c7'},
+    ])
     const {stdout} = await system.app('account report statistics')
     expect(stdout).toMatch(/Server Statistics/)
     // The Go client shows the host, too.
@@ -110,13 +125,17 @@ describe('connections', () => {
   test('are counted for each account', async () => {
     const {stdout} = await report('accounts --sort conns')
     expect(stdout).toMatch(/ 2 Accounts Overview .* SYS .* APP +│ +1,1\d\d /s)
-    expect((await report('accounts APP --top 1')).stdout).toMatch(/Top 1 Connections out of 1,1\d\d by subs/)
+    expect((await report('accounts APP --top 1')).stdout).toMatch(
+      /Top 1 Connections out of 1,1\d\d by subs/,
+    )
   })
 })
 
 test('reports accounts without connections of an old server', async () => {
   const accounts = await json('accounts --all --host N4')
-  expect(accounts).toContainEqual(expect.objectContaining({account: '$G', connections: 0, connection_info: []}))
+  expect(accounts).toContainEqual(
+    expect.objectContaining({account: '$G', connections: 0, connection_info: []}),
+  )
 })
 
 test('reports memory as bars in ascending order', async () => {
@@ -141,11 +160,21 @@ test('reports routes and gateways', async () => {
   expect(routes.filter(({uptime}) => !(uptime > 0))).toEqual([])
 
   const gateways = await json('gateways')
-  for (const server of ['N1', 'N2', 'N3'])
+  for (const server of ['N1', 'N2', 'N3']) {
     expect(gateways).toContainEqual(
-      expect.objectContaining({server, name: 'C1', kind: 'Outbound', connection: expect.stringMatching(/^C2 127/)}),
+      expect.objectContaining({
+        server,
+        name: 'C1',
+        kind: 'Outbound',
+        connection: expect.stringMatching(/^C2 127/),
+      }),
     )
-  expect((await report('gateways --filter-name C1')).stdout).toMatch(/│ N4 +│ C2 +│ \d+ +│ Inbound +│ C1 127/)
+  }
+
+  expect((await report('gateways --filter-name C1')).stdout).toMatch(
+    /│ N4 +│ C2 +│ \d+ +│ Inbound +│ C1 127/,
+  )
+
   // Servers without gateways are only in the table.
   expect((await report('gateways --filter-name NONE')).stdout).toMatch(/│ N4 +│ C2 +│/)
   expect(await json('gateways --filter-name NONE')).toEqual([])
@@ -176,19 +205,30 @@ describe('--watch', () => {
   })
 
   test('fails if the first round fails', async () => {
-    await system.app.fails('server report cpu --watch 1', 4, 'this command needs a system account user')
+    await system.app.fails(
+      'server report cpu --watch 1',
+      4,
+      'this command needs a system account user',
+    )
   })
 })
 
 describe('jetstream', () => {
   test('has no meta group for a single server', async () => {
     const {nats, url} = await startServer({name: 'S1', jetstream: true, config: ACCOUNTS})
-    const {stdout, stderr} = await nats(`server report jetstream -s ${url.replace('://', '://sys:p@')}`)
+    const {stdout, stderr} = await nats(
+      `server report jetstream -s ${url.replace('://', '://sys:p@')}`,
+    )
     expect(stdout).toMatch(/JetStream Summary.* S1 /s)
-    expect({stdout, stderr}).toEqual({stdout: expect.not.stringContaining('Meta Group'), stderr: ''})
+    expect({stdout, stderr}).toEqual({
+      stdout: expect.not.stringContaining('Meta Group'),
+      stderr: '',
+    })
 
     await nats(`stream add S --subjects s --defaults -s ${url.replace('://', '://app:p@')}`)
-    const leaders = await nats(`server report jetstream --leaders -s ${url.replace('://', '://sys:p@')}`)
+    const leaders = await nats(
+      `server report jetstream --leaders -s ${url.replace('://', '://sys:p@')}`,
+    )
     expect(leaders.stdout).toMatch(/Stream Leaders .* S1 +│[^│]*│ +1 /s)
   })
 
@@ -207,9 +247,13 @@ describe('jetstream', () => {
 
     test('warns about the quorum, and names missing servers', async () => {
       const url = system.servers[0]!.url.replace('://', '://sys:p@')
-      const {stdout, stderr, code} = await system.nats(`server report jetstream -s ${url} --timeout 3s`)
+      const {stdout, stderr, code} = await system.nats(
+        `server report jetstream -s ${url} --timeout 3s`,
+      )
       expect(stdout).toMatch(/ N1\*? +│ C1 .* N2\*? +│ C1 /s)
-      expect(stderr).toMatch(/WARNING: the JetStream meta group .*needs 2 of its 3 servers to work: 2 answered/)
+      expect(stderr).toMatch(
+        /WARNING: the JetStream meta group .*needs 2 of its 3 servers to work: 2 answered/,
+      )
       expect(stderr).toMatch(/nats: error: \d servers? not included: /)
       expect(code).toBe(9)
     })

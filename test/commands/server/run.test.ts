@@ -15,7 +15,10 @@ const URL_LINE = /^(nats:\/\/127\.0\.0\.1:\d+)\n$/
 
 /** Starts `nats server run` on a free port and waits for its address. */
 async function running(args: string[] = [], options: Options = {}) {
-  const command = nats.start(['server', 'run', '--port', '0', ...args], {...options, env: {...env, ...options.env}})
+  const command = nats.start(['server', 'run', '--port', '0', ...args], {
+    ...options,
+    env: {...env, ...options.env},
+  })
   await command.waitFor('stdout', /\n/)
   return {command, url: command.stdout().trim()}
 }
@@ -31,23 +34,35 @@ function alive(pid: number): boolean {
 }
 
 describe('one server', () => {
-  test.each(['SIGINT', 'SIGTERM'] as const)('accepts clients, and leaves no files after %s', async (signal) => {
-    const folder = temporaryFolder()
-    const {command, url} = await running([], {env: {TMPDIR: folder}})
-    const connection = await connect({servers: url})
-    await connection.flush()
-    await connection.close()
-    command.kill(signal)
-    const {stdout, stderr, code} = await command.done
-    expect(stdout).toMatch(URL_LINE)
-    expect(stderr).toBe('')
-    expect(code).toBe(0)
-    expect(await readdir(folder)).toEqual([])
-    await expect(connect({servers: url, reconnect: false})).rejects.toThrow()
-  })
+  test.each(['SIGINT', 'SIGTERM'] as const)(
+    'accepts clients, and leaves no files after %s',
+    async (signal) => {
+      const folder = temporaryFolder()
+      const {command, url} = await running([], {env: {TMPDIR: folder}})
+      const connection = await connect({servers: url})
+      await connection.flush()
+      await connection.close()
+      command.kill(signal)
+
+      const {stdout, stderr, code} = await command.done
+      expect(stdout).toMatch(URL_LINE)
+      expect(stderr).toBe('')
+      expect(code).toBe(0)
+      expect(await readdir(folder)).toEqual([])
+      await expect(connect({servers: url, reconnect: false})).rejects.toThrow()
+    },
+  )
 
   test('prints JSON, and leaves no process or data after SIGKILL', async () => {
-    const {command, url} = await running(['--json', '--jetstream', '--http-port', '0', '--name', 'client'])
+    const {command, url} = await running([
+      '--json',
+      '--jetstream',
+      '--http-port',
+      '0',
+      '--name',
+      'client',
+    ])
+
     const [server] = JSON.parse(url).servers
     expect(JSON.parse(url)).toEqual({
       url: expect.stringMatching(/^nats:\/\/127\.0\.0\.1:\d+$/),
@@ -62,8 +77,12 @@ describe('one server', () => {
       ],
       binary: env.NATS_SERVER_BIN,
     })
-    const varz = (await (await fetch(`${server.http_url}/varz`)).json()) as {jetstream: {config: {store_dir: string}}}
+
+    const varz = (await (await fetch(`${server.http_url}/varz`)).json()) as {
+      jetstream: {config: {store_dir: string}}
+    }
     expect(varz).toMatchObject({server_name: 'client', port: server.port})
+
     const {store_dir: data} = varz.jetstream.config
     expect(existsSync(data)).toBe(true)
     command.kill('SIGKILL')
@@ -89,7 +108,11 @@ describe('one server', () => {
 
   test('accepts a configuration, which flags override', async () => {
     const config = join(temporaryFolder(), 'server.conf')
-    await writeFile(config, 'listen: "127.0.0.1:1"\nserver_name: from-file\nauthorization { token: s3cret }\n')
+    await writeFile(
+      config,
+      'listen: "127.0.0.1:1"\nserver_name: from-file\nauthorization { token: s3cret }\n',
+    )
+
     const {url} = await running(['--config', config, '--name', 'from-flag'])
     const connection = await connect({servers: url, token: 's3cret'})
     expect(connection.info?.server_name).toBe('from-flag')
@@ -118,6 +141,7 @@ describe('one server', () => {
       [['--config', config, '--port', String(given)], given],
       [['--config', config], configured],
     ] as const
+
     for (const [args, port] of runs) {
       const command = nats.start(['server', 'run', ...args], {env})
       await command.waitFor('stdout', /\n/)
@@ -140,9 +164,12 @@ describe('--context', () => {
     const folder = join(home, '.config', 'nats')
     await nats('context add mine --server nats://mine.example', {home})
     await nats('context select mine', {home})
+
     for (const turn of ['first', 'second']) {
       const {command, url} = await running(['--context', 'client', '--name', turn], {home})
-      expect(JSON.parse(await readFile(join(folder, 'context', 'client.json'), 'utf8')).url).toBe(url)
+      expect(JSON.parse(await readFile(join(folder, 'context', 'client.json'), 'utf8')).url).toBe(
+        url,
+      )
       expect(await readFile(join(folder, 'context.txt'), 'utf8')).toBe('client')
       command.kill()
       expect((await command.done).code).toBe(0)
@@ -154,16 +181,22 @@ describe('--context', () => {
   test.each([1, 3])('also saves a context for the system account: %i servers', async (size) => {
     const home = temporaryFolder()
     const args = size > 1 ? ['--cluster', String(size), '--name', 'client'] : []
-    const {command, url} = await running(['--context', 'lab', '--jetstream', '--json', ...args], {home})
+    const {command, url} = await running(['--context', 'lab', '--jetstream', '--json', ...args], {
+      home,
+    })
     const names = size > 1 ? ['client-1', 'client-2', 'client-3'] : ['local']
     const servers = names.map((name) => expect.objectContaining({name}))
     expect(JSON.parse(url)).toMatchObject({servers, context: 'lab', system_context: 'lab-sys'})
     expect(JSON.parse(url).url.split(',')).toHaveLength(size)
+
     const ping = `request $SYS.REQ.SERVER.PING '' --replies ${size} --raw`
     const {stdout} = await nats(`${ping} --context lab-sys`, {home})
     expect(stdout.match(/"server":/g)).toHaveLength(size)
+
     // The default account still needs no login, and has JetStream.
-    expect((await nats(`stream add S --subjects s --replicas ${size} --defaults`, {home})).code).toBe(0)
+    expect(
+      (await nats(`stream add S --subjects s --replicas ${size} --defaults`, {home})).code,
+    ).toBe(0)
     await nats.fails(ping, 7, 'No responders', {home})
     command.kill()
     expect((await command.done).code).toBe(0)
@@ -175,6 +208,7 @@ describe('--context', () => {
     const prod = '{"url": "nats://prod.example:4222"}'
     await mkdir(folder, {recursive: true})
     await writeFile(join(folder, 'prod.json'), prod)
+
     const {stdout, stderr, code} = await nats('server run --port 0 --context prod', {env, home})
     expect(stdout).toBe('')
     expect(stderr).toContain('context "prod" exists')
@@ -189,12 +223,15 @@ describe('failures', () => {
     const {stdout, stderr, code} = await nats(['server', 'run', '--port', String(port)], {env})
     expect(stdout).toBe('')
     expect(stderr).toMatch(/error: .*address already in use/)
-    expect(stderr).toContain('hint: another program listens there; choose another port with --port, 0 for a free one')
+    expect(stderr).toContain(
+      'hint: another program listens there; choose another port with --port, 0 for a free one',
+    )
     expect(code).toBe(1)
   })
 
   test('stops all servers of a cluster if a port is in use', async () => {
-    const [port, http] = [(await startServer()).port, (await freePorts(1))[0]]
+    const port = (await startServer()).port
+    const http = (await freePorts(1))[0]
     const args = ['--port', String(port), '--http-port', String(http), '--cluster', '3']
     const {stderr, code} = await nats(['server', 'run', ...args], {env})
     expect(stderr).toContain('address already in use')
@@ -203,12 +240,24 @@ describe('failures', () => {
   })
 
   test.each([
-    [['--config', '/nowhere/server.conf'], '--config: /nowhere/server.conf: no such file or directory'],
+    [
+      ['--config', '/nowhere/server.conf'],
+      '--config: /nowhere/server.conf: no such file or directory',
+    ],
     [['--store-dir', '/dev/null/data'], '--store-dir: /dev/null/data: not a directory'],
-    [['--port', 'many'], '--port: "many" is not a port; give a number from 1 to 65535, or 0 for a free one'],
+    [
+      ['--port', 'many'],
+      '--port: "many" is not a port; give a number from 1 to 65535, or 0 for a free one',
+    ],
     [['--cluster', '1'], '--cluster: "1" is not the size of a cluster; give a number from 2 to 16'],
-    [['--cluster', '60000'], '--cluster: "60000" is not the size of a cluster; give a number from 2 to 16'],
-    [['--cluster', '9e99'], '--cluster: "9e99" is not the size of a cluster; give a number from 2 to 16'],
+    [
+      ['--cluster', '60000'],
+      '--cluster: "60000" is not the size of a cluster; give a number from 2 to 16',
+    ],
+    [
+      ['--cluster', '9e99'],
+      '--cluster: "9e99" is not the size of a cluster; give a number from 2 to 16',
+    ],
     [['--binary', '/dev/null'], '--binary: /dev/null is not an executable program'],
     [['--jetsream'], "unknown flag '--jetsream'"],
     [['extra'], 'unexpected argument "extra"'],
@@ -228,7 +277,12 @@ describe('failures', () => {
   ])('checks %j before it looks for a server', async (args, code, message) => {
     const home = temporaryFolder()
     await nats.each(['context add mine --server x', 'context add my-sys --server x'], {home})
-    await nats.fails(['server', 'run', '--binary', '/dev/null', ...args], code, `nats: error: ${message}`, {home})
+    await nats.fails(
+      ['server', 'run', '--binary', '/dev/null', ...args],
+      code,
+      `nats: error: ${message}`,
+      {home},
+    )
   })
 
   test('reports an invalid configuration, with the message of the server', async () => {
@@ -251,7 +305,9 @@ describe('failures', () => {
   test('reports a binary that is not nats-server', async () => {
     const folder = temporaryFolder()
     await symlink('/bin/true', join(folder, 'nats-server'))
-    const {stderr, code} = await nats(['server', 'run', '--binary', join(folder, 'nats-server')], {env})
+    const {stderr, code} = await nats(['server', 'run', '--binary', join(folder, 'nats-server')], {
+      env,
+    })
     expect(stderr).toMatch(/error: .*nats-server ended with exit code 0/)
     expect(code).toBe(1)
   })

@@ -13,11 +13,16 @@ let system: System
 // N3 is older, and has no JetStream.
 beforeAll(async () => {
   system = await startSystem({clusters: {C1: 2, C2: 1}, versions: {N3: '2.9'}})
-  for (const {url} of system.servers) await connectTo(url.replace('://', '://app:p@'), {name: 'worker'})
+  for (const {url} of system.servers) {
+    await connectTo(url.replace('://', '://app:p@'), {name: 'worker'})
+  }
 })
 
 /** Waits until `wanted` accepts a line of a running command, and returns all its lines. */
-async function linesUntil(running: Running, wanted: (round: ReturnType<typeof JSON.parse>) => boolean) {
+async function linesUntil(
+  running: Running,
+  wanted: (round: ReturnType<typeof JSON.parse>) => boolean,
+) {
   const lines = () => running.stdout().split('\n').slice(0, -1)
   await running.waitFor('stdout', () => lines().some((line) => wanted(JSON.parse(line))))
   return lines().map((line) => JSON.parse(line))
@@ -33,15 +38,24 @@ describe('server watch', () => {
     const running = system.nats.start('server watch servers --sort name --interval 200ms --json')
     const rounds = await linesUntil(running, ({servers}) => servers[0].sent_per_second)
     expect(rounds[0].servers[0]).not.toHaveProperty('sent_per_second')
-    expect(rounds[0]).toMatchObject({servers: [{name: 'N1'}, {name: 'N2'}, {name: 'N3'}], missing: []})
+    expect(rounds[0]).toMatchObject({
+      servers: [{name: 'N1'}, {name: 'N2'}, {name: 'N3'}],
+      missing: [],
+    })
+
     const {servers, totals} = rounds.at(-1)
-    expect(totals.connections).toBe(servers[0].connections + servers[1].connections + servers[2].connections)
+    expect(totals.connections).toBe(
+      servers[0].connections + servers[1].connections + servers[2].connections,
+    )
     await interrupted(running)
   })
 
   test('jetstream: servers with JetStream, with the leader marked', async () => {
     const running = system.nats.start('server watch jetstream --interval 200ms')
-    await running.waitFor('stdout', /Top 2 Server activity by HA Assets[\s\S]*Totals \(2 Servers\)[\s\S]*Top 2 Server/)
+    await running.waitFor(
+      'stdout',
+      /Top 2 Server activity by HA Assets[\s\S]*Totals \(2 Servers\)[\s\S]*Top 2 Server/,
+    )
     expect(running.stdout()).toMatch(/│ N[12]\* +│/)
     expect(running.stdout()).not.toContain('N3')
     await interrupted(running)
@@ -50,18 +64,27 @@ describe('server watch', () => {
   test('accounts: totals of all servers', async () => {
     const running = system.nats.start('server watch accounts --sort conns --number 1 --json')
     const [{accounts, missing}] = await linesUntil(running, () => true)
-    expect(accounts).toMatchObject([{name: 'APP', servers: 3, conns: 3, leafnodes: 0, slow_consumers: 0}])
+    expect(accounts).toMatchObject([
+      {name: 'APP', servers: 3, conns: 3, leafnodes: 0, slow_consumers: 0},
+    ])
     expect(missing).toEqual([])
     await interrupted(running)
   })
 
   test('api requests: requests of an account', async () => {
-    const running = system.nats.start('server watch api requests --account APP --interval 200ms --json')
+    const running = system.nats.start(
+      'server watch api requests --account APP --interval 200ms --json',
+    )
     await linesUntil(running, () => true)
     await system.app('stream info NOSUCH')
+
     const rounds = await linesUntil(running, ({requests}) => requests.length > 0)
     expect(rounds[0].requests).toEqual([])
-    expect(rounds.at(-1).requests).toContainEqual({account: 'APP', request: 'STREAM.INFO.NOSUCH', requests: 1})
+    expect(rounds.at(-1).requests).toContainEqual({
+      account: 'APP',
+      request: 'STREAM.INFO.NOSUCH',
+      requests: 1,
+    })
     await interrupted(running)
   })
 
@@ -70,22 +93,35 @@ describe('server watch', () => {
   })
 
   test('refuses --rate 0', async () => {
-    await system.nats.fails('server watch api requests --rate 0', 2, '--rate: more than 0s is needed')
+    await system.nats.fails(
+      'server watch api requests --rate 0',
+      2,
+      '--rate: more than 0s is needed',
+    )
   })
 })
 
 describe('at a terminal', () => {
   test.each([80, 120, 200])('a table fits %i columns, and q restores the screen', async (cols) => {
-    const running = system.nats.inTerminal('server watch servers --interval 200ms', {cols, rows: 24})
+    const running = system.nats.inTerminal('server watch servers --interval 200ms', {
+      cols,
+      rows: 24,
+    })
     await running.waitFor('stdout', /\u001b\[H[\s\S]*\u001b\[H[\s\S]*╯/)
     running.write('q')
+
     const {stdout, code} = await running.done
     expect(code).toBe(0)
     expect(stdout.startsWith('\u001b[?1049h')).toBe(true)
     expect(stdout.endsWith('\u001b[?1049l')).toBe(true)
-    const lines = stdout.split(/\r\n|\u001b\[[;\d]*H/).map((line) => line.replaceAll(/\u001b\[[?\d]*\w/g, ''))
+
+    const lines = stdout
+      .split(/\r\n|\u001b\[[;\d]*H/)
+      .map((line) => line.replaceAll(/\u001b\[[?\d]*\w/g, ''))
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(cols)
-    expect(lines.find((line) => line.includes('│ Server'))).toMatch(/Connections .* CPU .* Sent .* Received/)
+    expect(lines.find((line) => line.includes('│ Server'))).toMatch(
+      /Connections .* CPU .* Sent .* Received/,
+    )
     expect(lines.at(-1)).toBe('q: quit')
   })
 
@@ -96,6 +132,7 @@ describe('at a terminal', () => {
     const running = system.nats.shellInTerminal(`bash -c '${script}'`)
     await running.waitFor('stdout', /PID \d+[\s\S]*Top 3 Server[\s\S]*Top 3 Server/)
     process.kill(Number(/PID (\d+)/.exec(running.stdout())![1]), 'SIGTERM')
+
     const {stdout} = await running.done
     expect(stdout).toContain('not a terminal: cannot prompt')
     expect(stdout).toContain('code 0')
@@ -116,7 +153,9 @@ describe('at a terminal', () => {
     await running.waitFor('stdout', /, by cid[\s\S]*Memory: [\d.]+M|Memory: [\d.]+M[\s\S]*, by cid/)
     running.write('\u001b[Aosb')
     await running.waitFor('stdout', /Memory: \d{7,} [\s\S]*, by start[\s\S]*SUBSCRIPTIONS/)
-    expect(running.stdout()).toContain('o, O: order  s: subscriptions  d: host names  b: exact numbers  q: quit')
+    expect(running.stdout()).toContain(
+      'o, O: order  s: subscriptions  d: host names  b: exact numbers  q: quit',
+    )
     running.write('\u0003')
     expect((await running.done).code).toBe(0)
   })
@@ -125,9 +164,13 @@ describe('at a terminal', () => {
 describe('top', () => {
   test('--json: the server and its connections, with rates', async () => {
     const result = await system.nats.json('top N1 -d 0.2 --sort uptime --subs')
-    expect(result).toMatchObject({server: {server_name: 'N1'}, rates: {in_msgs: expect.any(Number)}})
+    expect(result).toMatchObject({
+      server: {server_name: 'N1'},
+      rates: {in_msgs: expect.any(Number)},
+    })
     expect(result.connections.map(({name}: {name: string}) => name)).toContain('worker')
     expect(result.total).toBe(result.connections.length)
+
     const byId = await system.nats.json(['top', result.server.server_id, '-r', '1', '-n', '1'])
     expect(byId.server.server_name).toBe('N1')
     expect(byId.connections).toHaveLength(1)
@@ -136,19 +179,33 @@ describe('top', () => {
 
   test('--output and --delimiter', async () => {
     const file = join(temporaryFolder(), 'top.txt')
-    expect(await system.nats(['top', 'N1', '-r', '1', '--output', file])).toMatchObject({stdout: '', code: 0})
+    expect(await system.nats(['top', 'N1', '-r', '1', '--output', file])).toMatchObject({
+      stdout: '',
+      code: 0,
+    })
+
     const text = readFileSync(file, 'utf8')
     expect(text).toMatch(/^NATS server version 2.*\nServer: N1\n {2}ID: {3}N\w+\n {2}Load: CPU: /)
     expect(text).toMatch(/ {2}In: .* Msgs\/Sec: - {2}Bytes\/Sec: -\n/)
     expect(text).toMatch(/\nConnections Polled: \d+, by cid\nHOST +CID +NAME +SUBS/)
+
     const {stdout} = await system.nats('top N1 -r 1 --lookup --delimiter ; --output -')
     expect(stdout).toMatch(/^HOST;CID;NAME;SUBS;[\s\S]*\n[a-z][^;]*:\d+;\d+;worker;0;0;/)
   })
 
   test('fails for an unknown server, and outside the system account', async () => {
-    await system.nats.fails('top N', 3, 'there is no server with name N\nnats: hint: the servers are N1, N2, N3')
+    await system.nats.fails(
+      'top N',
+      3,
+      'there is no server with name N\nnats: hint: the servers are N1, N2, N3',
+    )
     await system.app.fails('top N1', 4, 'this command needs a system account user')
-    await system.nats.fails('top', 2, 'no server given, and there are several\nnats: hint: name one of N1, N2, N3')
+
+    await system.nats.fails(
+      'top',
+      2,
+      'no server given, and there are several\nnats: hint: name one of N1, N2, N3',
+    )
   })
 })
 
@@ -156,9 +213,16 @@ test('traffic: messages by kind', async () => {
   const running = system.app.start('traffic --interval 200ms --json')
   await linesUntil(running, () => true)
   await system.app('publish orders.new hello')
-  const rounds = await linesUntil(running, ({traffic}) => traffic.some(({kind}: {kind: string}) => kind === 'Messages'))
+  const rounds = await linesUntil(running, ({traffic}) =>
+    traffic.some(({kind}: {kind: string}) => kind === 'Messages'),
+  )
   const total = {msgs: 1, bytes: 5}
-  expect(rounds.at(-1).traffic).toContainEqual({kind: 'Messages', total, per_second: expect.anything()})
+
+  expect(rounds.at(-1).traffic).toContainEqual({
+    kind: 'Messages',
+    total,
+    per_second: expect.anything(),
+  })
   await interrupted(running)
   await system.app.fails('traffic "a b"', 2, 'subjects "a b"')
 })
@@ -166,18 +230,29 @@ test('traffic: messages by kind', async () => {
 test('reports servers that hang or stop, and continues with the others', async () => {
   const [first, , third] = system.servers
   const url = first!.url.replace('://', '://sys:p@')
-  const poller = new Poller(new LiveServers((await connectTo(url)).nc, 5000), {kind: 'STATSZ'}, () => 0)
+  const poller = new Poller(
+    new LiveServers((await connectTo(url)).nc, 5000),
+    {kind: 'STATSZ'},
+    () => 0,
+  )
   expect(await poller.next()).toMatchObject({samples: [{}, {}, {}], missing: []})
-  const watch = system.nats.start('server watch servers --interval 200ms --json', {env: {NATS_URL: url}})
+
+  const watch = system.nats.start('server watch servers --interval 200ms --json', {
+    env: {NATS_URL: url},
+  })
   const top = system.nats.start('top N3 -d 0.2', {env: {NATS_URL: url}})
   await linesUntil(watch, ({servers}) => servers.length === 3)
   await top.waitFor('stdout', /Server: N3/)
   await third!.freeze()
+
   const lines = await linesUntil(watch, ({missing}) => missing.length === 1)
-  expect(lines.at(-1).missing).toEqual([{server: 'N3', problem: expect.stringMatching(/^no answer for \d+s$/)}])
+  expect(lines.at(-1).missing).toEqual([
+    {server: 'N3', problem: expect.stringMatching(/^no answer for \d+s$/)},
+  ])
   await top.waitFor('stdout', /\(uptime: \w+\), no answer for \d+s/)
   third!.thaw()
   await third!.kill()
+
   const before = watch.stdout().length
   await watch.waitFor('stdout', (text) => text.slice(before).split('\n').length > 3)
   await interrupted(watch)

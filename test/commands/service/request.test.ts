@@ -18,8 +18,9 @@ async function startService(...args: string[]) {
 test('request finds an endpoint that only some instances have', async () => {
   await offer(nc, {name: 'mixed'}, {old: echo})
   await offer(nc, {name: 'mixed', version: '2.0.0'}, {new: echo})
-  for (const endpoint of ['old', 'new'])
+  for (const endpoint of ['old', 'new']) {
     expect((await nats(`service request mixed ${endpoint} x --raw`)).stdout).toBe('x\n')
+  }
 })
 
 test('request refuses ambiguous endpoints', async () => {
@@ -28,7 +29,12 @@ test('request refuses ambiguous endpoints', async () => {
   const wide = await offer(nc, {name: 'wide'}, {})
   wide.addEndpoint('any', {subject: 'wide.*', handler: echo})
   await nc.flush()
-  await nats.fails('service request wide any x', 2, 'endpoint "any" listens on many subjects, "wide.*"')
+
+  await nats.fails(
+    'service request wide any x',
+    2,
+    'endpoint "any" listens on many subjects, "wide.*"',
+  )
 })
 
 test('request reports the error of the service', async () => {
@@ -37,16 +43,22 @@ test('request reports the error of the service', async () => {
     {name: 'shop'},
     {
       buy: (_, request) =>
-        void (request.string() === 'tea' ? request.respond('ok') : request.respondError(404, 'no such thing', 'sorry')),
+        void (request.string() === 'tea'
+          ? request.respond('ok')
+          : request.respondError(404, 'no such thing', 'sorry')),
     },
   )
+
   const {stdout} = await nats.fails(
     'service request shop buy beer',
     1,
     'the service answered with error 404: no such thing',
   )
   expect(stdout).toBe('sorry\n')
-  const {stderr, ...rest} = await nats('service request shop buy --send-on newline --raw', {stdin: 'beer\ntea\n'})
+
+  const {stderr, ...rest} = await nats('service request shop buy --send-on newline --raw', {
+    stdin: 'beer\ntea\n',
+  })
   expect(rest).toMatchObject({stdout: 'sorry\nok\n', code: 9})
   expect(stderr).toContain('nats: error: 1 of 2 requests not answered, or with an error')
 })
@@ -80,6 +92,7 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
     await running.waitFor('stdout', /Handling/)
     running.kill(signal)
     expect((await answer).string()).toBe('late')
+
     const {stderr, code} = await running.done
     expect(code).toBe(0)
     expect(stderr).toMatch(/Draining\.\.\.\n.*Exiting\n$/)
@@ -90,5 +103,9 @@ test.each(['SIGINT', 'SIGTERM'] as const)(
 test('serve exits with 4 if it is not permitted to subscribe', async () => {
   const users = 'users: [{user: a, password: b, permissions: {subscribe: {deny: "no.>"}}}]'
   const guarded = await startServer({config: `authorization: {${users}}`})
-  await guarded.nats.fails('service serve no --user a --password b', 4, 'not permitted to subscribe to "no.echo"')
+  await guarded.nats.fails(
+    'service serve no --user a --password b',
+    4,
+    'not permitted to subscribe to "no.echo"',
+  )
 })

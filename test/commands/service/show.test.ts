@@ -44,7 +44,10 @@ test('list shows common values of instances once', async () => {
 
 test('list --json prints the responses', async () => {
   const instances = await nats.json('service ls shop')
-  expect(instances.map(({id}: {id: string}) => id)).toEqual([...sorted(shop.slice(0, 2)), shop[2]!.info().id])
+  expect(instances.map(({id}: {id: string}) => id)).toEqual([
+    ...sorted(shop.slice(0, 2)),
+    shop[2]!.info().id,
+  ])
   expect(instances[2]).toMatchObject({
     version: '1.1.0',
     endpoints: [{name: 'echo', subject: 'echo', queue_group: 'q'}],
@@ -55,7 +58,9 @@ test('info groups instances with the same configuration', async () => {
   const {stdout} = await nats('service info shop')
   const [together, alone] = stdout.split('Service Information').slice(1) as [string, string]
   for (const id of sorted(shop.slice(0, 2))) expect(together.split(id)).toHaveLength(2)
-  expect(together).toMatch(/Service: shop \(2 instances\)\n.*Metadata: zone: a\n.*shop Service Statistics/s)
+  expect(together).toMatch(
+    /Service: shop \(2 instances\)\n.*Metadata: zone: a\n.*shop Service Statistics/s,
+  )
   expect(alone).toContain(`Service: shop (${shop[2]!.info().id})`)
 })
 
@@ -73,49 +78,64 @@ test('info selects an instance by its id, and endpoints by a pattern', async () 
     expect([info.id, instances.length]).toEqual([id, 1])
     expect(await nats.json(`service stats ${words}`)).toMatchObject([{id}])
   }
+
   const {info, stats} = await nats.json('service info solo --endpoint ^f')
-  expect([info, stats].map(({endpoints}) => endpoints.map(({name}: {name: string}) => name))).toEqual([
-    ['fail'],
-    ['fail'],
-  ])
+  expect(
+    [info, stats].map(({endpoints}) => endpoints.map(({name}: {name: string}) => name)),
+  ).toEqual([['fail'], ['fail']])
 })
 
 test('150 instances are listed', async () => {
   const {url, nats} = account()
   const {nc} = await connectTo(url)
+
   const services = await Promise.all(Array.from({length: 150}, () => offer(nc, {name: 'many'})))
   for (const command of ['list', 'stats', 'ping']) {
     const found: {id: string}[] = await nats.json(`service ${command} many`)
     expect(found.map(({id}) => id).sort()).toEqual(sorted(services))
   }
+
   expect((await nats('service info many')).stdout).toContain('many (150 instances)')
 })
 
 test('reports a service that does not respond', async () => {
   const {listen} = await connectTo(url)
   await listen('$SRV.*.stuck')
-  for (const command of ['list', 'ping', 'info', 'stats', 'request'])
+  for (const command of ['list', 'ping', 'info', 'stats', 'request']) {
     await nats.fails(
       `service ${command} stuck ${command === 'request' ? 'y z' : ''} --timeout 1s`,
       6,
       `no service answered on "$SRV.${{ping: 'PING', stats: 'STATS'}[command] ?? 'INFO'}.stuck" within 1s`,
     )
+  }
 })
 
 test('reports invalid responses, and shows the others', async () => {
   const {nc} = await connectTo(url)
   const {id} = (await offer(nc, {name: 'odd'})).info()
-  const answers = ['garbage', '[7]', '{"name": "nameless"}', `{"name": "odd", "id": "half", "endpoints": [null, 7]}`]
+  const answers = [
+    'garbage',
+    '[7]',
+    '{"name": "nameless"}',
+    `{"name": "odd", "id": "half", "endpoints": [null, 7]}`,
+  ]
+
   nc.subscribe('$SRV.*.odd', {
     callback: (_, request) => {
       for (const answer of answers) request.respond(answer)
     },
   })
   await nc.flush()
+
   for (const command of ['list', 'info', 'stats', 'ping']) {
-    const {stdout} = await nats.fails(`service ${command} odd`, 9, '"garbage" is not a valid response; "[7]" is')
+    const {stdout} = await nats.fails(
+      `service ${command} odd`,
+      9,
+      '"garbage" is not a valid response; "[7]" is',
+    )
     for (const known of [id, 'half']) expect(stdout).toContain(known)
   }
+
   const {stdout} = await nats('service list odd --json')
   expect(
     JSON.parse(stdout)
@@ -130,13 +150,22 @@ test('reports an instance without statistics', async () => {
   nc.subscribe('$SRV.INFO.half', {callback: (_, request) => void request.respond(answer('A'))})
   nc.subscribe('$SRV.STATS.half', {callback: (_, request) => void request.respond(answer('B'))})
   await nc.flush()
-  const {stdout} = await nats.fails('service info half', 9, 'A reported no statistics; B reported only statistics')
+
+  const {stdout} = await nats.fails(
+    'service info half',
+    9,
+    'A reported no statistics; B reported only statistics',
+  )
   expect(stdout).toContain('Service: half (A)')
 })
 
 test('completes services, endpoints and instances', async () => {
   const complete = async (line: string) =>
-    (await nats(['__complete', 'fish', ...line.split(' ')])).stdout.trimEnd().split('\n').slice(1).sort()
+    (await nats(['__complete', 'fish', ...line.split(' ')])).stdout
+      .trimEnd()
+      .split('\n')
+      .slice(1)
+      .sort()
   await expect.poll(() => complete('service info ')).toEqual(['shop', 'solo'])
   await expect.poll(() => complete('service request solo ')).toEqual(['fail', 'v1.echo', 'v2.echo'])
   await expect.poll(() => complete('service stats shop ')).toEqual(sorted(shop))

@@ -15,6 +15,7 @@ test('cat selects by time', async () => {
   const between = new Date(Date.parse(message.time) + 1).toISOString()
   await until(() => Date.now() > Date.parse(between) + 1)
   await storeNumbers('range.new', 5, 5)
+
   const lines = async (range: string) => (await nats(`stream cat RANGE --raw ${range}`)).stdout
   expect(await lines(`--from ${between}`)).toBe(numbers(5, 5))
   expect(await lines(`--to ${between}`)).toBe(numbers(5))
@@ -27,12 +28,14 @@ test('cat reads a work queue, and leaves its messages', async () => {
   await storeNumbers('queue.a', 5)
   await storeNumbers('queue.b', 5, 5)
   await api('STREAM.MSG.DELETE.QUEUE', {seq: 3})
+
   const lines = async (...args: string[]) =>
     (await nats(['stream', 'cat', 'QUEUE', '--raw', ...args])).stdout.split('\n').join(' ').trim()
   expect(await lines()).toBe('0 1 3 4 5 6 7 8 9')
   expect(await lines('--from', '2', '--to', '7', '--limit', '4')).toBe('1 3 4 5')
   expect(await lines('--subject', 'queue.b', '--from', '1h')).toBe('5 6 7 8 9')
   expect(await lines('--last', '2')).toBe('8 9')
+
   const following = nats.start('stream cat QUEUE --raw --follow --from 9 --limit 3')
   await following.waitFor('stdout', /^8\n9\n$/)
   await storeNumbers('queue.a', 1, 10)
@@ -47,6 +50,7 @@ test('cat --follow prints new messages until it is interrupted or reaches --limi
   const first = nats.start('stream cat FOLLOW --raw --follow --last 2')
   const second = nats.start('stream cat FOLLOW --raw --follow --last 0 --limit 3')
   await first.waitFor('stdout', /^8\n9\n$/)
+
   // `--last 0` prints only messages that are stored after its consumer was created.
   await until(() => consumers('FOLLOW').then((count) => count === 2))
   await storeNumbers('follow.a', 3, 10)
@@ -74,6 +78,7 @@ test('cat reports that the stream was deleted while it was read', async () => {
   const running = nats.start('stream cat GONE --raw --follow')
   await running.waitFor('stdout', /2\n$/)
   await api('STREAM.DELETE.GONE')
+
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(3))
   expect(stderr).toMatch(
@@ -87,11 +92,13 @@ test('cat neither loses nor repeats a message when the server restarts', async (
   const {storeNumbers, createStream} = await connectTo(own.url)
   await createStream('AGAIN')
   await storeNumbers('again.a', 5000)
+
   const running = own.nats.start('stream cat AGAIN --raw --follow --limit 6000')
   await running.waitFor('stdout', /4999\n$/)
   await own.kill()
   await own.restart()
   await (await connectTo(own.url)).storeNumbers('again.a', 1000, 5000)
+
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(6000))
   expect(stderr).toContain('Reading goes on after sequence 5000')

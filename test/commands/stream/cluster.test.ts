@@ -14,7 +14,12 @@ const connection = await connect({servers: servers.map(({url}) => url)})
 const api = new JetStreamApi(connection, {timeout: 10_000})
 for (const name of [...STREAMS, 'R2', 'R1']) {
   const replicas = name === 'R1' ? 1 : name === 'R2' ? 2 : 3
-  await api.request(`STREAM.CREATE.${name}`, {name, subjects: [name], num_replicas: replicas, storage: 'memory'})
+  await api.request(`STREAM.CREATE.${name}`, {
+    name,
+    subjects: [name],
+    num_replicas: replicas,
+    storage: 'memory',
+  })
 }
 const {nats} = servers
 const clusterOf = async (name: string) => (await streamInfo(api, name)).cluster!
@@ -22,8 +27,9 @@ const waitUntilHealthy = async (name: string) =>
   vi.waitFor(async () => {
     const {leader, replicas} = await clusterOf(name)
     expect(leader).toBeTruthy()
-    for (const {current, offline} of replicas ?? [])
+    for (const {current, offline} of replicas ?? []) {
       expect({current, offline: offline ?? false}).toEqual({current: true, offline: false})
+    }
   }, 15_000)
 
 describe('in a cluster of three', () => {
@@ -33,6 +39,7 @@ describe('in a cluster of three', () => {
     await waitUntilHealthy('R3')
     const {leader, replicas, name} = await clusterOf('R3')
     const {stdout} = await nats('stream info R3')
+
     expect(stdout).toMatch(
       new RegExp(`Cluster Information:
 
@@ -43,7 +50,12 @@ describe('in a cluster of three', () => {
 `),
     )
     await nats.fails('stream add R5 --subjects r5 --replicas 5 --defaults', 1, '(10005)')
-    await nats.fails('stream add TAGS --subjects t --tag nosuch --defaults', 1, "tags not matched ['nosuch'] (10005)")
+
+    await nats.fails(
+      'stream add TAGS --subjects t --tag nosuch --defaults',
+      1,
+      "tags not matched ['nosuch'] (10005)",
+    )
   })
 
   test('stream edit changes the number of replicas and nothing else', async () => {
@@ -59,6 +71,7 @@ describe('in a cluster of three', () => {
     const old = (await clusterOf('B1')).leader!
     const {stdout, stderr, code} = await nats('stream cluster step-down B1')
     expect(code).toBe(0)
+
     const [, now] = stderr.match(
       new RegExp(`^\\d\\d:\\d\\d:\\d\\d Requesting leader step down of "${old}" for stream "B1" in a 3 peer cluster group
 \\d\\d:\\d\\d:\\d\\d New leader elected "(.*)"\n`),
@@ -73,12 +86,18 @@ describe('in a cluster of three', () => {
       1,
       `preferred server "${old}" is already leader (10005)`,
     )
-    await nats.fails('stream cluster step-down B1 --preferred nosuch', 1, 'preferred server "nosuch" not known (10005)')
+
+    await nats.fails(
+      'stream cluster step-down B1 --preferred nosuch',
+      1,
+      'preferred server "nosuch" not known (10005)',
+    )
     await nats.fails('stream cluster step-down R1', 1, 'stream "R1" is not clustered')
     await nats.fails('stream cluster step-down NOSUCH', 3, 'stream not found (10059)')
   })
 
-  // For missing streams and consumers, the servers of a cluster return an empty list or do not respond at all.
+  // For missing streams and consumers, the servers of a cluster return an empty list or do not
+  // respond at all.
   test.each([
     'stream backup NOSUCH folder',
     'consumer ls NOSUCH',
@@ -115,6 +134,7 @@ describe('in a cluster of three', () => {
       if ((await clusterOf(name)).leader === servers[0]!.name) continue
       await stepDown(api, streamGroup(api, name), {preferred: servers[0]!.name, notice: () => {}})
     }
+
     for (const name of STREAMS) await waitUntilHealthy(name)
     const balance = 'stream cluster balance --replicas 3 --invert'
     const first = await nats(balance)
@@ -126,17 +146,22 @@ describe('in a cluster of three', () => {
       `Cluster ${cluster} has 3 available peers`,
     ])
     expect(lines).toContain(`Nats server '${leader}' is the lead of 6 entities with a offset of 4`)
+
     expect(lines.slice(5, 8)).toEqual([
       '',
       `Rebalancing server '${leader}' with offset of 4`,
       expect.stringMatching(/^Moving B\d to available server in cluster /),
     ])
+
     expect(lines[8]).toMatch(
-      new RegExp(`^Requesting leader '${leader}' step down for stream 'B\\d'\\. New preferred leader is [\\w-]+\\.$`),
+      new RegExp(
+        `^Requesting leader '${leader}' step down for stream 'B\\d'\\. New preferred leader is [\\w-]+\\.$`,
+      ),
     )
     expect(lines[9]).toMatch(/^Successful step down for stream 'B\d'$/)
     expect(lines.filter((line) => line.startsWith('Rebalancing'))).toHaveLength(1)
     expect(first).toMatchObject({stdout: 'Balanced 4 streams.\n', code: 0})
+
     const infos = await Promise.all(STREAMS.map((name) => streamInfo(api, name)))
     expect(countLeaders(infos.map(({cluster}) => cluster)).map(({led}) => led)).toEqual([2, 2, 2])
     const second = await nats(balance)
@@ -149,26 +174,35 @@ describe('in a cluster of three', () => {
     expect(stdout).toMatch(/│ B1 .*│ ([\w-]+\*?, ){2}[\w-]+\*? │/)
     expect(stdout).toContain('RAFT Leader Report')
     expect(await nats.json('stream report --cluster nope')).toMatchObject({streams: []})
-    expect(await nats.json(`stream find --leader ${leader} --replicas 3 --invert`)).not.toContain('B1')
+    expect(await nats.json(`stream find --leader ${leader} --replicas 3 --invert`)).not.toContain(
+      'B1',
+    )
     expect(await nats.json('stream find --replicas 2')).toEqual(['R1', 'R2', 'R3'])
     expect(await nats.json('stream find --replicas 3 --invert')).toEqual(STREAMS)
     expect(await nats.json('stream find --replicas 0')).toHaveLength(9)
     expect(await nats.json(`stream find --leader ${leader}`)).toContain('B1')
     expect(await nats.json('stream find --server-name .')).toHaveLength(9)
     expect(await nats.json(`stream find --cluster ^${name}$`)).toHaveLength(9)
-    expect(await nats.json('stream find --expression \'any(info.cluster.replicas,.name!="")\'')).toHaveLength(7)
+    expect(
+      await nats.json('stream find --expression \'any(info.cluster.replicas,.name!="")\''),
+    ).toHaveLength(7)
   })
 
   test('stream cluster peer-remove moves a replica to another server', async () => {
     await waitUntilHealthy('R2')
     const before = await clusterOf('R2')
     const peer = before.replicas![0]!.name
-    const free = servers.map(({name}) => name).find((name) => name !== peer && name !== before.leader)!
+    const free = servers
+      .map(({name}) => name)
+      .find((name) => name !== peer && name !== before.leader)!
     await nats.fails('stream cluster peer-remove R2 nosuch --force', 3, 'peer not a member (10040)')
     await nats.fails('stream cluster peer-remove R2', 2, 'missing argument PEER')
+
     const {stderr, code} = await nats(`stream cluster pr R2 ${peer} --force`)
     expect(code).toBe(0)
-    expect(stderr).toMatch(new RegExp(`Removing peer "${peer}"\n.* Requested removal of peer "${peer}"\n$`))
+    expect(stderr).toMatch(
+      new RegExp(`Removing peer "${peer}"\n.* Requested removal of peer "${peer}"\n$`),
+    )
     await vi.waitFor(async () => {
       const {leader, replicas} = await clusterOf('R2')
       expect([leader, ...replicas!.map(({name}) => name)]).toContain(free)
@@ -180,16 +214,23 @@ describe('in a cluster of three', () => {
     const down = servers.find(({name}) => name !== leader)!
     await down.kill()
     await vi.waitFor(async () => {
-      // A replica that misses messages is reported as outdated long before it is reported as offline.
+      // A replica that misses messages is reported as outdated long before it is reported as
+      // offline.
       connection.publish('B1', 'more')
       const {stderr, code} = await nats('stream info B1')
       expect(code).toBe(0)
-      expect(stderr).toMatch(new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `))
+      expect(stderr).toMatch(
+        new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `),
+      )
     }, 20_000)
-    // The killed server may have been the meta leader. Streams are listed only after another one is elected.
+
+    // The killed server may have been the meta leader. Streams are listed only after another one is
+    // elected.
     await vi.waitFor(async () => {
       const {stderr} = await nats('stream report --timeout 10s')
-      expect(stderr).toMatch(new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `))
+      expect(stderr).toMatch(
+        new RegExp(`WARNING: B1 has an (offline|outdated) replica: ${down.name}, `),
+      )
     }, 25_000)
 
     const second = servers.find((server) => server !== down && server.name !== leader)!

@@ -24,25 +24,39 @@ test('add chooses a limit in bytes if the account requires one', async () => {
 test.each(['stream add NEW --subjects n --defaults', 'stream ls'])(
   'without JetStream, %s exits with 7',
   async (line) => {
-    await nats.fails(`${line} --user nojs --password p`, 7, 'JetStream not enabled for account (10039)')
+    await nats.fails(
+      `${line} --user nojs --password p`,
+      7,
+      'JetStream not enabled for account (10039)',
+    )
   },
 )
 
 test('add sets no duplicate window, because the server may limit it to less than the default', async () => {
-  const strict = await startServer({jetstream: true, config: 'jetstream { limits { duplicate_window: 30s } }'})
+  const strict = await startServer({
+    jetstream: true,
+    config: 'jetstream { limits { duplicate_window: 30s } }',
+  })
   const {config} = await strict.nats.json('stream add WINDOW --subjects window --defaults')
   expect(config.duplicate_window).toBe(30e9)
 })
 
 test('info shows times in the time zone of the user', async () => {
-  const created = Date.parse((await nats.json('stream add ZONE --subjects zone --defaults')).created)
-  const show = async (TZ: string) => (await nats('stream info ZONE', {env: {TZ}})).stdout.split('\n')[0]!.slice(-19)
+  const created = Date.parse(
+    (await nats.json('stream add ZONE --subjects zone --defaults')).created,
+  )
+  const show = async (TZ: string) =>
+    (await nats('stream info ZONE', {env: {TZ}})).stdout.split('\n')[0]!.slice(-19)
   expect(Date.parse(`${await show('Asia/Tokyo')}+09:00`)).toBe(Math.floor(created / 1000) * 1000)
-  expect(Date.parse(`${await show('America/St_Johns')}-03:30`)).toBe(Math.floor(created / 1000) * 1000)
+  expect(Date.parse(`${await show('America/St_Johns')}-03:30`)).toBe(
+    Math.floor(created / 1000) * 1000,
+  )
 })
 
 test('the editor gets the configuration as YAML, with a comment on every field', async () => {
-  await nats('stream add EY --subjects ey --defaults --max-age 36h --max-msgs-per-subject 9007199254740993')
+  await nats(
+    'stream add EY --subjects ey --defaults --max-age 36h --max-msgs-per-subject 9007199254740993',
+  )
   const edit = (EDITOR: string) => nats('stream edit EY -i --force', {env: {EDITOR}})
 
   const copy = join(temporaryFolder(), 'copy.yaml')
@@ -64,15 +78,38 @@ test('the editor gets the configuration as YAML, with a comment on every field',
 test.each([
   ['s/^name: .*/name: OTHER/', 2, 'name cannot be changed; it must stay "EK"'],
   ['s/^storage: .*/storage: disk/', 2, '/storage: must be one of file, memory but is "disk"'],
-  ['s/^max_age: .*/max_age: soon/', 2, '/max_age: must be a duration: 1h30m, or a whole number of nanoseconds'],
+  [
+    's/^max_age: .*/max_age: soon/',
+    2,
+    '/max_age: must be a duration: 1h30m, or a whole number of nanoseconds',
+  ],
   ['s/^max_age: .*/max_aeg: 1h/', 2, 'unknown field: max_aeg'],
   ['s/^max_age: .*/max_age: [/', 2, 'not YAML'],
-  ['s/^max_age: .*/max_age: 1ms/', 1, 'could not edit Stream EK: max age needs to be >= 100ms (10052)'],
-])('invalid edited text is kept, and the stream does not change: %s', async (change, code, message) => {
-  await nats('stream add EK --subjects ek --defaults')
-  const env = {EDITOR: `sed -i '${change}'`, TMPDIR: temporaryFolder()}
-  const {stderr} = await nats.fails('stream edit EK -i --force', code, 'Stream EK was not changed: ', {env})
-  expect(stderr).toContain(message)
-  expect(await readFile(stderr.match(/the edited text is kept in (.*)\n/)![1]!, 'utf8')).toContain('subjects:')
-  expect((await nats.json('stream info EK')).config).toMatchObject({name: 'EK', max_age: 0, storage: 'file'})
-})
+  [
+    's/^max_age: .*/max_age: 1ms/',
+    1,
+    'could not edit Stream EK: max age needs to be >= 100ms (10052)',
+  ],
+])(
+  'invalid edited text is kept, and the stream does not change: %s',
+  async (change, code, message) => {
+    await nats('stream add EK --subjects ek --defaults')
+    const env = {EDITOR: `sed -i '${change}'`, TMPDIR: temporaryFolder()}
+    const {stderr} = await nats.fails(
+      'stream edit EK -i --force',
+      code,
+      'Stream EK was not changed: ',
+      {env},
+    )
+    expect(stderr).toContain(message)
+    expect(
+      await readFile(stderr.match(/the edited text is kept in (.*)\n/)![1]!, 'utf8'),
+    ).toContain('subjects:')
+
+    expect((await nats.json('stream info EK')).config).toMatchObject({
+      name: 'EK',
+      max_age: 0,
+      storage: 'file',
+    })
+  },
+)

@@ -27,8 +27,16 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
 
   const create = (client: Client, stream: string) => client.createStream(stream, {num_replicas: 3})
 
-  /** Stores the numbers below `upTo` that are still missing in the stream, and retries until all are acknowledged. */
-  async function storeAll({api, storeNumbers}: Client, subject: string, stream: string, upTo: number): Promise<void> {
+  /**
+   * Stores the numbers below `upTo` that are still missing in the stream, and retries until all are
+   * acknowledged.
+   */
+  async function storeAll(
+    {api, storeNumbers}: Client,
+    subject: string,
+    stream: string,
+    upTo: number,
+  ): Promise<void> {
     await until(async () => {
       const {last_seq} = (await api(`STREAM.INFO.${stream}`)).state
       return storeNumbers(subject, upTo - last_seq, last_seq).then(
@@ -42,7 +50,10 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     const client = await newClient()
     await create(client, 'READ')
     await client.storeNumbers('read.a', 20_000)
-    const running = servers.nats.start(args('cat', 'READ', '--raw', '--follow', '--limit', '22000'), {timeout: 100_000})
+    const running = servers.nats.start(
+      args('cat', 'READ', '--raw', '--follow', '--limit', '22000'),
+      {timeout: 100_000},
+    )
     await running.waitFor('stdout', /\n1000\n/)
     await client.api('STREAM.LEADER.STEPDOWN.READ')
     await leaderOf(client, 'READ')
@@ -53,6 +64,7 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     await victim.kill()
     await leaderOf(client, 'READ')
     await storeAll(client, 'read.a', 'READ', 22_000)
+
     const {stdout, stderr, code} = await running.done
     await victim.restart()
     expect(stdout).toBe(numbers(22_000))
@@ -71,17 +83,24 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     const startBackup = async (client: Client, stream: string) => {
       const subject = `${stream.toLowerCase()}.a`
       await create(client, stream)
-      await client.store(Array.from({length: COUNT}, () => ({subject, body: randomBytes(KILOBYTE)})))
+      await client.store(
+        Array.from({length: COUNT}, () => ({subject, body: randomBytes(KILOBYTE)})),
+      )
+
       const folder = join(temporaryFolder(), 'backup')
       const small = ['--chunk-size', '1k', '--window-size', '1k']
-      const running = servers.nats.start(args('backup', stream, folder, ...small), {timeout: 100_000})
+      const running = servers.nats.start(args('backup', stream, folder, ...small), {
+        timeout: 100_000,
+      })
       await running.waitFor('stdout', /Starting backup/)
       return {folder, running}
     }
 
     async function countRestored(client: Client, stream: string, folder: string): Promise<number> {
       await client.api(`STREAM.DELETE.${stream}`)
-      expect(await servers.nats(args('restore', folder), {timeout: 100_000})).toMatchObject({code: 0})
+      expect(await servers.nats(args('restore', folder), {timeout: 100_000})).toMatchObject({
+        code: 0,
+      })
       return (await client.api(`STREAM.INFO.${stream}`)).state.messages
     }
 
@@ -98,10 +117,12 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
       const {folder, running} = await startBackup(client, 'KILL')
       const victim = await leaderOf(client, 'KILL')
       await victim.kill()
+
       const {stderr, code} = await running.done
       await victim.restart()
       expect(stderr).toMatch(/Restarting the backup of KILL: /)
       expect(code).toBe(0)
+
       await until(() =>
         client
           .api('STREAM.INFO.KILL')
@@ -114,22 +135,32 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
   test('a backup continues on another server when the connected one freezes', async () => {
     const client = await newClient()
     await create(client, 'FROZEN')
-    const messages = Array.from({length: 2000}, () => ({subject: 'frozen.a', body: randomBytes(KILOBYTE)}))
+    const messages = Array.from({length: 2000}, () => ({
+      subject: 'frozen.a',
+      body: randomBytes(KILOBYTE),
+    }))
     await client.store(messages)
+
     const [stuck] = servers
     const dam = await startHoldingProxy(stuck!, 10 * KILOBYTE)
     const folder = join(temporaryFolder(), 'backup')
     const small = ['--chunk-size', '10k', '--window-size', '10k']
-    const running = servers.nats.start(['-s', dam.url, ...args('backup', 'FROZEN', folder, ...small)], {
-      timeout: 100_000,
-    })
+
+    const running = servers.nats.start(
+      ['-s', dam.url, ...args('backup', 'FROZEN', folder, ...small)],
+      {
+        timeout: 100_000,
+      },
+    )
     await dam.filledBy(running)
     await stuck!.freeze()
     dam.open()
+
     const {stderr, code} = await running.done
     stuck!.thaw()
     expect(stderr).toMatch(/Restarting the backup of FROZEN: no data received for 3s/)
     expect(code).toBe(0)
+
     const {state} = JSON.parse(readFileSync(join(folder, 'backup.json'), 'utf8'))
     expect(state.messages).toBe(messages.length)
   })
@@ -138,7 +169,9 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     const client = await newClient()
     await create(client, 'QUORUM')
     await client.storeNumbers('quorum.a', 10)
-    // Kill the leader, too: if it remained alone, it would notice the lost quorum only after some time.
+
+    // Kill the leader, too: if it remained alone, it would notice the lost quorum only after some
+    // time.
     const leader = await leaderOf(client, 'QUORUM')
     const killed = [leader, servers.find((server) => server !== leader)!]
     await Promise.all(killed.map((server) => server.kill()))
@@ -147,11 +180,13 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
       servers.nats(args('cat', 'QUORUM')),
       servers.nats(args('backup', 'QUORUM', folder)),
     ])
+
     for (const {stdout, stderr, code} of [cat, backup]) {
       expect(stdout).toBe('')
       expect(stderr).toMatch(/no answer to .* within 3s|temporarily unavailable/)
       expect([1, 6]).toContain(code)
     }
+
     expect(existsSync(folder)).toBe(false)
     await Promise.all(killed.map((server) => server.restart()))
   })
@@ -173,6 +208,7 @@ test('each acknowledged increment is counted once when the leader of a counter i
     else if (stderr.includes('it may or may not be stored')) unknown++
     else expect([6, 7], stderr).toContain(code)
   }
+
   await leader.restart()
 
   expect(acknowledged.length).toBeGreaterThan(20)
@@ -190,6 +226,7 @@ test('each acknowledged increment is counted once when the leader of a counter i
 test('reading and consuming continue on another server when the connected one freezes', async () => {
   const admin = await connectTo(servers.url)
   await admin.createStream('ICE', {num_replicas: 3, allow_direct: true})
+
   // Messages that were delivered to the frozen server are redelivered after `ack_wait`.
   const config = {durable_name: 'C', ack_policy: 'explicit', ack_wait: 2e9, num_replicas: 3}
   await admin.api('CONSUMER.CREATE.ICE.C', {stream_name: 'ICE', config})
@@ -197,6 +234,7 @@ test('reading and consuming continue on another server when the connected one fr
     const infos = [await admin.api('STREAM.INFO.ICE'), await admin.api('CONSUMER.INFO.ICE.C')]
     return infos.map(({cluster}) => cluster?.leader)
   }
+
   await until(async () => (await leaders()).every(Boolean))
   const busy = await leaders()
   const frozen = servers.find(({name}) => !busy.includes(name))!
@@ -221,9 +259,11 @@ test('reading and consuming continue on another server when the connected one fr
     expect(stderr).toMatch(/>>> Reconnected to/)
     const bodies = stdout.trimEnd().split('\n').map(Number)
     expect({lines: bodies.length, code}, stderr).toEqual({lines: 2000, code: 0})
+
     // `consumer next` prints redelivered messages after newer ones.
     if (command === running.at(-1)) bodies.sort((a, b) => a - b)
     expect(bodies).toEqual(Array.from({length: 2000}, (_, i) => i))
   }
+
   frozen.thaw()
 })

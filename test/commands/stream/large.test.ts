@@ -9,21 +9,26 @@ const connection = await connect({servers: url})
 const api = new JetStreamApi(connection, {timeout: 20_000})
 
 /**
- * Stores an empty message on each subject. It waits for the acknowledgment of every 2000th message, because the
- * server drops messages when too many are waiting to be stored.
+ * Stores an empty message on each subject. It waits for the acknowledgment of every 2000th message,
+ * because the server drops messages when too many are waiting to be stored.
  */
 async function store(subjects: string[]): Promise<void> {
   for (const [i, subject] of subjects.entries()) {
-    if (i % 2000 === 1999 || i === subjects.length - 1) await connection.request(subject, '', {timeout: 10_000})
-    else connection.publish(subject)
+    if (i % 2000 === 1999 || i === subjects.length - 1) {
+      await connection.request(subject, '', {timeout: 10_000})
+    } else {
+      connection.publish(subject)
+    }
   }
 }
 
 test('ls lists 1,100 streams, with a timeout that is shorter than the whole list takes', async () => {
   const names = Array.from({length: 1100}, (_, i) => `S${String(i).padStart(4, '0')}`)
-  const create = (name: string) => api.request(`STREAM.CREATE.${name}`, {name, subjects: [name], storage: 'memory'})
+  const create = (name: string) =>
+    api.request(`STREAM.CREATE.${name}`, {name, subjects: [name], storage: 'memory'})
   for (let i = 0; i < names.length; i += 100) await Promise.all(names.slice(i, i + 100).map(create))
   expect(await nats.json('stream ls --timeout 2s')).toEqual(names)
+
   const {stdout} = await nats('stream ls --timeout 2s')
   expect([...stdout.matchAll(/^(S\d{4}) /gm)].map(([, name]) => name)).toEqual(names)
   await Promise.all(names.map((name) => api.request(`STREAM.DELETE.${name}`)))
@@ -34,6 +39,7 @@ test('subjects counts 130,500 subjects', async () => {
   await api.request('STREAM.CREATE.MANY', {name: 'MANY', subjects: ['many.*'], storage: 'memory'})
   await store(Array.from({length: count}, (_, i) => `many.${i}`))
   expect((await streamInfo(api, 'MANY')).state.messages).toBe(count)
+
   const {stdout} = await nats('stream subjects MANY --names')
   expect(new Set(stdout.trim().split('\n')).size).toBe(count)
   const table = await nats('stream subjects MANY')
@@ -66,7 +72,13 @@ test('gaps reads the whole stream if it has many gaps, after asking for confirma
 })
 
 test('consumer ls lists 2,000 consumers', async () => {
-  await api.request('STREAM.CREATE.USED', {name: 'USED', subjects: ['used'], storage: 'memory', max_consumers: 3000})
+  await api.request('STREAM.CREATE.USED', {
+    name: 'USED',
+    subjects: ['used'],
+    storage: 'memory',
+    max_consumers: 3000,
+  })
+
   const names = Array.from({length: 2000}, (_, i) => `C${String(i).padStart(4, '0')}`)
   const create = (name: string) =>
     api.request(`CONSUMER.CREATE.USED.${name}`, {

@@ -26,12 +26,23 @@ const COMMANDS = [
   'stream cluster step-down X',
   'account info',
 ]
-const config = {name: 'X', subjects: null, metadata: null, sources: [null, {}], mirror: {}, placement: null}
+const config = {
+  name: 'X',
+  subjects: null,
+  metadata: null,
+  sources: [null, {}],
+  mirror: {},
+  placement: null,
+}
 const cluster = {name: 'C', leader: null, replicas: [null, {}, {name: 'n2', lag: null}]}
 
 test.each(['null', 'not JSON'])('an API that answers %s is reported', async (text) => {
   answer = text
-  await nats.fails('stream info X --js-api-prefix odd', 1, 'cannot read the answer to odd.STREAM.INFO.X: it is ')
+  await nats.fails(
+    'stream info X --js-api-prefix odd',
+    1,
+    'cannot read the answer to odd.STREAM.INFO.X: it is ',
+  )
 })
 
 test('stream report shows all streams if consumers cannot be listed', async () => {
@@ -40,6 +51,7 @@ test('stream report shows all streams if consumers cannot be listed', async () =
     callback: (_error, request) => void request.respond(JSON.stringify({streams, total: 1})),
   })
   await connection.flush()
+
   const {stdout, stderr, code} = await nats('stream report --js-api-prefix half')
   expect({stdout, stderr, code}).toEqual({
     stdout: expect.stringContaining('USED'),
@@ -70,6 +82,9 @@ describe.each([
     answer = text
     const {code, stderr, signal} = await nats(`${line} --js-api-prefix odd --timeout 500ms`)
     expect(stderr).not.toMatch(/fault of nats|TypeError|undefined/)
-    expect({code, signal}).toEqual({code: expect.toSatisfy((value) => [0, 1, 2, 6, 9].includes(value)), signal: null})
+    expect({code, signal}).toEqual({
+      code: expect.toSatisfy((value) => [0, 1, 2, 6, 9].includes(value)),
+      signal: null,
+    })
   })
 })

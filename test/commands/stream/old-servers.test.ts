@@ -9,8 +9,15 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
   const isTooOld = (needed: string) => Number(version.slice(2)) < Number(needed.slice(2))
 
   test('supports creating, changing, reading, purging and deleting streams', async () => {
-    const created = await nats.json('stream add OLD --subjects old --max-age 1h --discard new --max-msgs 10 --defaults')
-    expect(created.config).toMatchObject({max_age: 3_600_000_000_000, discard: 'new', max_msgs: 10, allow_direct: true})
+    const created = await nats.json(
+      'stream add OLD --subjects old --max-age 1h --discard new --max-msgs 10 --defaults',
+    )
+    expect(created.config).toMatchObject({
+      max_age: 3_600_000_000_000,
+      discard: 'new',
+      max_msgs: 10,
+      allow_direct: true,
+    })
     expect((await nats('stream edit OLD --max-msgs 20 --force')).stdout).toContain(
       '+ max_msgs: 20\nStream OLD was updated',
     )
@@ -37,12 +44,19 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
       ['--allow-counter', '2.12'],
       ['--allow-schedules', '2.12'],
     ]
+
     const add = (list: typeof features) =>
       `stream add NEW --subjects new ${list.map(([flag]) => flag).join(' ')} --defaults`
     const {stderr} = await nats.fails(add(features), 1, 'too old for: ')
-    for (const [flag, since] of features)
+
+    for (const [flag, since] of features) {
       expect(stderr.includes(`${flag.split(' ')[0]} (${since}.0)`), flag).toBe(isTooOld(since))
-    expect(await nats(add(features.filter(([, since]) => !isTooOld(since))))).toMatchObject({stderr: '', code: 0})
+    }
+
+    expect(await nats(add(features.filter(([, since]) => !isTooOld(since))))).toMatchObject({
+      stderr: '',
+      code: 0,
+    })
     await nats('stream rm NEW --force')
   })
 
@@ -54,7 +68,11 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
       2,
       `--config: ${file}: fields unknown to servers up to 2.15: max_mgs`,
     )
-    await writeFile(file, '{"name":"FILE","subjects":["file"],"allow_msg_ttl":true,"compression":"none"}')
+    await writeFile(
+      file,
+      '{"name":"FILE","subjects":["file"],"allow_msg_ttl":true,"compression":"none"}',
+    )
+
     const tooNew = `--config: ${file}: server version ${version}.`
     const {stderr} = await nats.fails(`stream add --config ${file}`, 2, tooNew)
     expect(stderr).toContain(' does not support --allow-msg-ttl (2.11.0)\n')
@@ -65,19 +83,32 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
   })
 
   test('is not sent a preferred leader', async () => {
-    await nats.fails('stream cluster step-down NEW --preferred n1', 1, 'too old for: --preferred (2.11.0)')
+    await nats.fails(
+      'stream cluster step-down NEW --preferred n1',
+      1,
+      'too old for: --preferred (2.11.0)',
+    )
   })
 
   test('is not sent settings of consumers that it would ignore', async () => {
     await nats('stream add ORDERS --subjects orders.> --defaults')
     const add = 'consumer add ORDERS C --pull --defaults'
-    const {stderr} = await nats.fails(`${add} --filter a --filter b --metadata k=v --pause 1h`, 1, 'too old for: ')
+    const {stderr} = await nats.fails(
+      `${add} --filter a --filter b --metadata k=v --pause 1h`,
+      1,
+      'too old for: ',
+    )
+
     for (const [feature, since] of [
       ['filter_subjects', '2.10'],
       ['--metadata', '2.10'],
       ['--pause', '2.11'],
-    ])
+    ]) {
       expect(stderr.includes(`${feature} (${since}.0)`), feature).toBe(isTooOld(since!))
-    expect((await nats.json(`${add} --filter orders.a`)).config).toMatchObject({filter_subject: 'orders.a'})
+    }
+
+    expect((await nats.json(`${add} --filter orders.a`)).config).toMatchObject({
+      filter_subject: 'orders.a',
+    })
   })
 })

@@ -5,7 +5,10 @@ import {connectTo, numbers} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 const denied = (...deny: string[]): Permissions => ({publish: {deny}})
-const allowed = (...allow: string[]): Permissions => ({publish: {allow}, subscribe: {allow: ['_INBOX.>']}})
+const allowed = (...allow: string[]): Permissions => ({
+  publish: {allow},
+  subscribe: {allow: ['_INBOX.>']},
+})
 const CREATE = '$JS.API.CONSUMER.CREATE.S.>'
 
 /** The permissions of each user. */
@@ -29,7 +32,9 @@ const users: Record<string, Permissions> = {
   takeonly: allowed('$JS.API.CONSUMER.MSG.NEXT.S.C', '$JS.ACK.S.C.>'),
   noack: allowed('$JS.API.CONSUMER.MSG.NEXT.S.C'),
 }
-const config = passwordAuth(Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})))
+const config = passwordAuth(
+  Object.entries(users).map(([user, permissions]) => ({user, password: 'p', permissions})),
+)
 const {port} = await startServer({jetstream: true, config})
 const admin = await connectTo(`nats://admin:p@127.0.0.1:${port}`)
 await admin.createStream('S', {allow_direct: true})
@@ -37,7 +42,8 @@ await admin.storeNumbers('s.1', 5)
 await admin.storeNumbers('s.2', 1, 5)
 await admin.storeNumbers('s.1', 4, 6)
 
-const as = (user: string, line: string) => nats(`-s nats://${user}:p@127.0.0.1:${port} ${line}`, {timeout: 20_000})
+const as = (user: string, line: string) =>
+  nats(`-s nats://${user}:p@127.0.0.1:${port} ${line}`, {timeout: 20_000})
 
 test.each([
   ['noget', 'stream cat S --raw', numbers(10)],
@@ -91,38 +97,51 @@ test('commands for one stream need no permission to list all', async () => {
     const {stdout, code} = await as('nolist', line)
     expect({isEmpty: stdout === '', code}, line).toEqual({isEmpty: false, code: 0})
   }
+
   expect((await as('nolist', 'export S')).stdout).toBe((await as('admin', 'export S')).stdout)
   expect(await as('nolist', 'export NOSUCH')).toMatchObject({code: 3})
   expect(await as('nolist', 'export')).toMatchObject({code: 4})
 })
 
-describe.each(['consumer next S C --count 3 --raw', 'sub --stream S --durable C --count 3 --raw'])('%s', (line) => {
-  const consumer = async (config: object = {}) => {
-    await admin.api('CONSUMER.DELETE.S.C').catch(() => {})
-    const names = {name: 'C', durable_name: 'C', ack_policy: 'explicit'}
-    await admin.api('CONSUMER.CREATE.S.C', {stream_name: 'S', config: {...names, ...config}})
-  }
+describe.each(['consumer next S C --count 3 --raw', 'sub --stream S --durable C --count 3 --raw'])(
+  '%s',
+  (line) => {
+    const consumer = async (config: object = {}) => {
+      await admin.api('CONSUMER.DELETE.S.C').catch(() => {})
+      const names = {name: 'C', durable_name: 'C', ack_policy: 'explicit'}
+      await admin.api('CONSUMER.CREATE.S.C', {stream_name: 'S', config: {...names, ...config}})
+    }
 
-  test('needs only the permissions to receive and to acknowledge messages', async () => {
-    await consumer()
-    expect(await as('takeonly', line)).toMatchObject({stdout: numbers(3), code: 0})
-    expect(await admin.api('CONSUMER.INFO.S.C')).toMatchObject({num_ack_pending: 0, ack_floor: {stream_seq: 3}})
-  })
+    test('needs only the permissions to receive and to acknowledge messages', async () => {
+      await consumer()
+      expect(await as('takeonly', line)).toMatchObject({stdout: numbers(3), code: 0})
+      expect(await admin.api('CONSUMER.INFO.S.C')).toMatchObject({
+        num_ack_pending: 0,
+        ack_floor: {stream_seq: 3},
+      })
+    })
 
-  test('fails without the permission to acknowledge messages', async () => {
-    await consumer()
-    const {stderr, code} = await as('noack', line)
-    expect(stderr).toContain('not permitted to publish to "$JS.ACK.S.C.')
-    expect(code).toBe(4)
-  })
-})
+    test('fails without the permission to acknowledge messages', async () => {
+      await consumer()
+      const {stderr, code} = await as('noack', line)
+      expect(stderr).toContain('not permitted to publish to "$JS.ACK.S.C.')
+      expect(code).toBe(4)
+    })
+  },
+)
 
 test('sub --durable -T ends after the last message without permission to read the state of the consumer', async () => {
   const config = {name: 'C', durable_name: 'C', ack_policy: 'explicit'}
   await admin.api('CONSUMER.DELETE.S.C').catch(() => {})
   await admin.api('CONSUMER.CREATE.S.C', {stream_name: 'S', config})
-  expect(await as('takeonly', 'sub --stream S --durable C -T --raw')).toMatchObject({stdout: numbers(10), code: 0})
-  expect(await as('takeonly', 'sub --stream S --durable C -T --raw')).toMatchObject({stdout: '', code: 0})
+  expect(await as('takeonly', 'sub --stream S --durable C -T --raw')).toMatchObject({
+    stdout: numbers(10),
+    code: 0,
+  })
+  expect(await as('takeonly', 'sub --stream S --durable C -T --raw')).toMatchObject({
+    stdout: '',
+    code: 0,
+  })
 })
 
 test('sub fails without permission to respond to flow control', async () => {
@@ -137,6 +156,7 @@ test('sub fails without permission to respond to flow control', async () => {
   await admin.createStream('BIG')
   await admin.store(Array.from({length: 300}, () => ({subject: 'big.a', body: 'x'.repeat(10_000)})))
   await admin.api('CONSUMER.CREATE.BIG.FC', {stream_name: 'BIG', config})
+
   const {stderr, code} = await as('noflow', 'sub --stream BIG --durable FC --count 300 --raw')
   expect(stderr).toContain('not permitted to publish to "$JS.FC.')
   expect(code).toBe(4)

@@ -7,7 +7,10 @@ testRefusals('stream', [
   ['add NEW --subjects n --max-age 90 --defaults', '--max-age: "90" is not a duration'],
   ['add NEW --subjects n --max-msgs x --defaults', '--max-msgs: "x" is not a count'],
   ['add NEW --subjects n --retention foo --defaults', '--retention'],
-  ['add NEW --mirror ORIGIN --subjects x --defaults', '--mirror and --subjects contradict each other'],
+  [
+    'add NEW --mirror ORIGIN --subjects x --defaults',
+    '--mirror and --subjects contradict each other',
+  ],
   ['add NEW --config /no/such/file', '--config: /no/such/file: there is no such file'],
   ['edit S -i --config x.json', 'contradict'],
   ['edit S --max-msgs 9223372036854775808 --force', '--max-msgs: "9223372036854775808" is not'],

@@ -12,8 +12,9 @@ const {url, nats} = await startServer({jetstream: true})
 const connection = await connect({servers: url})
 const api = new JetStreamApi(connection, {timeout: 5000})
 const description = 'a long description of what this stream is for, and for whom'
-for (const name of ['ORIGIN', 'OTHER', 'KV_HIDDEN'])
+for (const name of ['ORIGIN', 'OTHER', 'KV_HIDDEN']) {
   await api.request(`STREAM.CREATE.${name}`, {name, subjects: [name], description})
+}
 await connection.close()
 
 const terminal = (line: string, options: {cols?: number; rows?: number} = {}) =>
@@ -23,7 +24,10 @@ const ENTER = '\r'
 const DOWN = '\u001b[B'
 
 /** Answers questions in their order: waits for each, then types. */
-async function answer(running: Running, answers: [question: string, keys: string][]): Promise<void> {
+async function answer(
+  running: Running,
+  answers: [question: string, keys: string][],
+): Promise<void> {
   let from = 0
   for (const [question, keys] of answers) {
     await running.waitFor('stdout', (text) => text.indexOf(question, from) >= 0)
@@ -34,15 +38,23 @@ async function answer(running: Running, answers: [question: string, keys: string
 
 test('stream edit without flags opens the editor at a terminal, and vi if none is set', async () => {
   const bin = temporaryFolder()
-  writeFileSync(join(bin, 'vi'), '#!/bin/sh\nsed -i "s/^description:.*/description: by vi/" "$1"\n', {mode: 0o755})
-  const running = nats.inTerminal('stream edit OTHER', {env: {NATS_URL: url, PATH: `${bin}:${process.env.PATH}`}})
+  writeFileSync(
+    join(bin, 'vi'),
+    '#!/bin/sh\nsed -i "s/^description:.*/description: by vi/" "$1"\n',
+    {mode: 0o755},
+  )
+
+  const running = nats.inTerminal('stream edit OTHER', {
+    env: {NATS_URL: url, PATH: `${bin}:${process.env.PATH}`},
+  })
   await answer(running, [['Really edit Stream OTHER?', `y${ENTER}`]])
   expect((await running.done).code).toBe(0)
   expect((await nats.json('stream info OTHER')).config.description).toBe('by vi')
+
   // With a flag, or without a terminal, the editor is not opened.
-  expect((await nats.shownInTerminal('stream edit OTHER --dry-run', {env: {NATS_URL: url}})).stdout).toContain(
-    'No diff',
-  )
+  expect(
+    (await nats.shownInTerminal('stream edit OTHER --dry-run', {env: {NATS_URL: url}})).stdout,
+  ).toContain('No diff')
   expect((await nats('stream edit OTHER')).stdout).toBe('No difference in configuration\n')
 })
 
@@ -52,9 +64,13 @@ describe('stream add at a terminal', () => {
     expect(given.stdout).toContain('stream name already in use: ORIGIN')
     expect(given.stdout).not.toContain('Subjects')
     expect(given.code).toBe(8)
+
     const typed = terminal('stream add')
     await answer(typed, [['Stream Name', `ORIGIN${ENTER}`]])
-    expect(await typed.done).toMatchObject({code: 8, stdout: expect.stringContaining('already in use: ORIGIN')})
+    expect(await typed.done).toMatchObject({
+      code: 8,
+      stdout: expect.stringContaining('already in use: ORIGIN'),
+    })
   })
 
   test('asks for all settings in the same order as the Go client', async () => {
@@ -83,10 +99,12 @@ describe('stream add at a terminal', () => {
       ['Allow message deletion', `n${ENTER}`],
       ['Allow purging subjects or the entire stream', ENTER],
     ])
+
     const {stdout, code} = await running.done
     expect(code).toBe(0)
     expect(stdout).toContain('Stream WIZ was created')
     const {config} = await nats.json('stream info WIZ')
+
     expect(config).toMatchObject({
       subjects: ['wiz.>', 'wiz2'],
       storage: 'memory',
@@ -113,12 +131,17 @@ describe('stream add at a terminal', () => {
   })
 
   test('needs no server for a draft', async () => {
-    const flags = '--storage file --replicas 1 --retention limits --discard old --max-msgs=-1 --max-msgs-per-subject=-1'
-    const more = '--max-age=-1 --max-msg-size=-1 --dupe-window 2m --no-allow-rollup --no-deny-delete --no-deny-purge'
+    const flags =
+      '--storage file --replicas 1 --retention limits --discard old --max-msgs=-1 --max-msgs-per-subject=-1'
+    const more =
+      '--max-age=-1 --max-msg-size=-1 --dupe-window 2m --no-allow-rollup --no-deny-delete --no-deny-purge'
     const line = `stream add DRAFT --subjects draft ${flags} ${more} --validate`
     const running = nats.inTerminal(line, {env: {NATS_URL: NOWHERE}})
     await answer(running, [['Total Stream Size', `1GB${ENTER}`]])
-    expect(await running.done).toMatchObject({code: 0, stdout: expect.stringContaining('"max_bytes": 1073741824')})
+    expect(await running.done).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('"max_bytes": 1073741824'),
+    })
   })
 
   test('asks about the mirror, but not about settings given as flags', async () => {
@@ -127,6 +150,7 @@ describe('stream add at a terminal', () => {
     const running = terminal(
       `stream add MIR --mirror ORIGIN ${flags} --max-msg-size=-1 --no-allow-rollup --no-deny-delete --no-deny-purge`,
     )
+
     await answer(running, [
       ['Configure a custom durable consumer', ENTER],
       ['Adjust mirror start', `y${ENTER}`],
@@ -139,6 +163,7 @@ describe('stream add at a terminal', () => {
       ['Import mirror from a different JetStream domain', ENTER],
       ['Import mirror from a different account', ENTER],
     ])
+
     const stdout = expect.stringContaining(`nats stream add MIR --mirror '{"name":"ORIGIN",`)
     expect(await running.done).toMatchObject({code: 0, stdout})
     const {config} = await nats.json('stream info MIR')
@@ -170,15 +195,20 @@ describe('stream commands at a terminal', () => {
   test('offer a list if the named stream does not exist, except with --no-select or --force', async () => {
     const running = terminal('stream state NOSUCH --all')
     await answer(running, [['KV_HIDDEN', 'KV_']])
+
     // Wait until the most recent list shows only the streams that match the typed text.
     await running.waitFor('stdout', (text) =>
       /KV_HIDDEN(?!.*MIR)/s.test(text.slice(text.lastIndexOf('Select a Stream'))),
     )
     running.write(ENTER)
     expect((await running.done).stdout).toContain('State for Stream KV_HIDDEN')
+
     for (const line of ['stream info NOSUCH --no-select', 'stream rm NOSUCH --force']) {
       const refused = await terminal(line).done
-      expect(refused).toMatchObject({code: 3, stdout: expect.stringContaining('stream not found (10059)')})
+      expect(refused).toMatchObject({
+        code: 3,
+        stdout: expect.stringContaining('stream not found (10059)'),
+      })
     }
   })
 
@@ -206,9 +236,22 @@ describe('on a terminal', () => {
   })
 
   test('text of other users cannot control the terminal', async () => {
-    const add = ['stream', 'add', 'EVIL', '--subjects', 'evil', '--description', 'a\u001b[2Jb\nc', '--defaults']
+    const add = [
+      'stream',
+      'add',
+      'EVIL',
+      '--subjects',
+      'evil',
+      '--description',
+      'a\u001b[2Jb\nc',
+      '--defaults',
+    ]
+
     const options = {env: {NATS_URL: url}}
-    expect((await nats(add, options)).stdout).toContain('Description: a\u001b[2Jb\n                               c\n')
+    expect((await nats(add, options)).stdout).toContain(
+      'Description: a\u001b[2Jb\n                               c\n',
+    )
+
     for (const line of ['stream info EVIL', 'stream ls']) {
       const {stdout} = await terminal(line).done
       expect(stdout).toContain('a␛[2Jb')

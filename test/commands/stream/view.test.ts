@@ -21,6 +21,7 @@ test('view shows page after page', async () => {
   running.write('\r')
   await running.waitFor('stdout', /27\r\n28\r\n.*Next Page\?/s)
   running.write('y\r')
+
   const {stdout, code} = await running.done
   expect(stdout).toMatch(/29\r\n.*\d\d:\d\d:\d\d Reached apparent end of data/s)
   expect(code).toBe(0)
@@ -37,10 +38,16 @@ test('view ends when no further page is wanted', async () => {
 })
 
 test('view accepts a subject, a start time and a translate program, and pages have at most 25 messages', async () => {
-  const {stdout} = await nats.inTerminal('stream view ORDERS --subject orders.old --since 1h --translate rev', {
-    cols: 100,
-  }).done
-  expect(stdout).toMatch(/^\[2\] Subject: orders.old Received: [-\d]+ [:\d]+\r\n {2}A: 1\r\n {2}B: 2\r\n\r\ndlo\r\n/)
+  const {stdout} = await nats.inTerminal(
+    'stream view ORDERS --subject orders.old --since 1h --translate rev',
+    {
+      cols: 100,
+    },
+  ).done
+  expect(stdout).toMatch(
+    /^\[2\] Subject: orders.old Received: [-\d]+ [:\d]+\r\n {2}A: 1\r\n {2}B: 2\r\n\r\ndlo\r\n/,
+  )
+
   const running = nats.inTerminal('stream view PAGES 26 --raw', {cols: 100})
   await running.waitFor('stdout', /Page size is limited to 25.*\n24\r\n.*Next Page/s)
   running.write('n\r')
@@ -51,7 +58,9 @@ test('messages shown by view cannot control the terminal', async () => {
   const {createStream, store} = await connectTo(server.url)
   await createStream('EVIL')
   await store([{subject: 'evil.a', body: '\u001b[2Jgone'}])
-  expect((await nats.inTerminal('stream view EVIL --raw', {cols: 100}).done).stdout).toContain('␛[2Jgone')
+  expect((await nats.inTerminal('stream view EVIL --raw', {cols: 100}).done).stdout).toContain(
+    '␛[2Jgone',
+  )
 })
 
 test('get asks for the sequence in a terminal', async () => {

@@ -22,6 +22,7 @@ function seeded(seed: number) {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
     return state / 2 ** 32
   }
+
   return {
     below: (limit: number) => Math.floor(next() * limit),
     pick: <T>(list: readonly T[]): T => list[Math.floor(next() * list.length)]!,
@@ -59,8 +60,8 @@ function randomConfig(random: ReturnType<typeof seeded>, probability: number): J
 }
 
 /**
- * An API that fails at one request, or at all requests from then on, before or after the server has received them. Its
- * timeout only limits how often requests are repeated.
+ * An API that fails at one request, or at all requests from then on, before or after the server has
+ * received them. Its timeout only limits how often requests are repeated.
  */
 class FaultyApi extends JetStreamApi {
   requests = 0
@@ -75,6 +76,7 @@ class FaultyApi extends JetStreamApi {
     const isFaulty = isLasting ? this.requests >= at : this.requests === at
     this.requests++
     if (!isFaulty) return super.request<T>(subject, payload, 10_000)
+
     if (isReceived) await super.request(subject, payload, 10_000).catch(() => {})
     throw new Error('injected fault')
   }
@@ -88,11 +90,17 @@ test('apply never deletes messages that its plan does not announce, whichever re
   const settings = resolveSettings({server: url}, {})
   const connection = await openConnection(settings, {warn: () => {}, lost: () => {}})
   atEnd(() => closeConnection(connection, 1000))
+
   const api = createApi(connection, settings)
   const stateOf = async (stream: string) => (await ifFound(streamInfo(api, stream)))?.state
-  const positionOf = async (stream: string) => (await ifFound(consumerInfo(api, stream, 'C')))?.ack_floor?.stream_seq
+  const positionOf = async (stream: string) =>
+    (await ifFound(consumerInfo(api, stream, 'C')))?.ack_floor?.stream_seq
+
   const acknowledgeOne = async (stream: string) => {
-    const message = await client.nc.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.C`, '', {timeout: 10_000, noMux: true})
+    const message = await client.nc.request(`$JS.API.CONSUMER.MSG.NEXT.${stream}.C`, '', {
+      timeout: 10_000,
+      noMux: true,
+    })
     await client.nc.request(message.reply!, '+ACK', {timeout: 10_000})
   }
 
@@ -107,6 +115,7 @@ test('apply never deletes messages that its plan does not announce, whichever re
       .request(`STREAM.CREATE.${stream}`, {name: stream, subjects: [`${prefix}.>`], ...before})
       .catch(() => undefined)
     if (!created) return
+
     await api.request(`STREAM.CREATE.${other}`, {name: other, subjects: [`other${seed}`]})
     const add = (name: string, config: object) => {
       const whole = {name, durable_name: name, ack_policy: 'explicit', ...config}
@@ -114,6 +123,7 @@ test('apply never deletes messages that its plan does not announce, whichever re
         .request(`CONSUMER.CREATE.${stream}.${name}`, {stream_name: stream, config: whole})
         .catch(() => undefined)
     }
+
     const consumer = await add('C', {})
     if (random.chance(0.3)) await add('D', {description: 'not in the files'})
     for (let i = 0; i < MESSAGES; i++) client.nc.publish(`${prefix}.${i % 4}`, `${i}`)
@@ -125,17 +135,36 @@ test('apply never deletes messages that its plan does not announce, whichever re
     const position = await positionOf(stream)
 
     const config = randomConfig(random, 0.15)
-    if (random.chance(0.2)) config.subjects = random.pick([[`${prefix}.0`], [`${prefix}.>`, `other${seed}`]])
+    if (random.chance(0.2)) {
+      config.subjects = random.pick([[`${prefix}.0`], [`${prefix}.>`, `other${seed}`]])
+    }
+
     const consumers = new Map<string, {config: Json}>()
     if (random.chance(0.3)) {
-      const changed = [{max_deliver: 5}, {deliver_policy: 'new'}, {ack_policy: 'none'}, {filter_subject: `${prefix}.1`}]
+      const changed = [
+        {max_deliver: 5},
+        {deliver_policy: 'new'},
+        {ack_policy: 'none'},
+        {filter_subject: `${prefix}.1`},
+      ]
       consumers.set('C', {config: random.pick<Json>(changed)})
     }
+
     const own = {preventUpdate: random.chance(0.1), preventDelete: random.chance(0.1)}
-    const planned = await planChanges(api, new Map([[stream, {...own, config, consumers}]]), {}).catch(() => [])
+    const planned = await planChanges(
+      api,
+      new Map([[stream, {...own, config, consumers}]]),
+      {},
+    ).catch(() => [])
+
     const recreate = random.chance(0.7)
     const possible = planned.filter(({action}) => recreate || action !== 'recreate')
-    const fault: Fault = {at: random.below(30), isLasting: random.chance(0.3), isReceived: random.chance(0.5)}
+    const fault: Fault = {
+      at: random.below(30),
+      isLasting: random.chance(0.3),
+      isReceived: random.chance(0.5),
+    }
+
     const faulty = Object.assign(new FaultyApi(connection, {timeout: 100}), {fault})
     await applyPlanned(faulty, possible)
 
@@ -147,20 +176,28 @@ test('apply never deletes messages that its plan does not announce, whichever re
     expect(left, context).toBeGreaterThanOrEqual(Number(stored.messages) - most)
     expect((await stateOf(other))?.messages, context).toBe(1)
     if (own.preventDelete) expect(left, context).toBe(stored.messages)
+
     // After a single failure, the stream, its consumers and their positions must still exist.
     if (!fault.isLasting) {
       expect(after?.consumer_count, context).toBe(stored.consumer_count)
       for (const name of faulty.temporary) expect(await stateOf(name), context).toBeUndefined()
     }
+
     const losesPosition = announced.some(({positions}) => positions > 0)
     if (!losesPosition) expect(await positionOf(stream), context).toEqual(position)
     results[left < stored.messages ? 'deleted' : 'kept']++
     if (announced.length < possible.length) results.forbidden++
-    await Promise.all([stream, other, ...faulty.temporary].map((name) => ifFound(api.request(`STREAM.DELETE.${name}`))))
+
+    await Promise.all(
+      [stream, other, ...faulty.temporary].map((name) =>
+        ifFound(api.request(`STREAM.DELETE.${name}`)),
+      ),
+    )
   }
 
   const seeds = Array.from({length: CONFIGURATIONS}, (_, i) => i)
   await forEachConcurrently(seeds, CONCURRENT, check)
+
   // Each result must occur, or the test would prove nothing.
   for (const count of Object.values(results)) expect(count).toBeGreaterThan(20)
 }, 60_000)

@@ -6,7 +6,12 @@ import {readManifests} from '../../../src/lib/apply/read/read.ts'
 import {withUnit} from '../../../src/lib/apply/read/values.ts'
 import {UsageError} from '../../../src/lib/base/errors.ts'
 import {CONSUMER_FIELDS} from '../../../src/lib/jetstream/config/consumer-fields.ts'
-import {convertFields, differences, type FieldKind, type Fields} from '../../../src/lib/jetstream/config/fields.ts'
+import {
+  convertFields,
+  differences,
+  type FieldKind,
+  type Fields,
+} from '../../../src/lib/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 
@@ -117,7 +122,9 @@ test('random text is read or refused, and never crashes', async () => {
   for (let i = 0; i < 1000; i++) {
     const text = Array.from({length: random(30)}, () => PARTS[random(PARTS.length)]).join('')
     await read(text).catch((error) => {
-      if (!(error instanceof UsageError)) throw new Error(`${JSON.stringify(text)} crashed`, {cause: error})
+      if (!(error instanceof UsageError)) {
+        throw new Error(`${JSON.stringify(text)} crashed`, {cause: error})
+      }
     })
   }
 })
@@ -139,6 +146,7 @@ kind: Consumer
 spec: {streamName: S, durableName: D, servers: [a], account: b}
 `
   await read(valid)
+
   const random = randomNumbers(2)
   for (let i = 0; i < 1000; i++) {
     let text = valid
@@ -146,8 +154,11 @@ spec: {streamName: S, durableName: D, servers: [a], account: b}
       const at = random(text.length)
       text = text.slice(0, at) + PARTS[random(PARTS.length)] + text.slice(at + random(12))
     }
+
     await read(text).catch((error) => {
-      if (!(error instanceof UsageError)) throw new Error(`${JSON.stringify(text)} crashed`, {cause: error})
+      if (!(error instanceof UsageError)) {
+        throw new Error(`${JSON.stringify(text)} crashed`, {cause: error})
+      }
     })
   }
 })
@@ -156,42 +167,63 @@ test('exported files are read back without differences', async () => {
   const random = randomNumbers(3)
   const some = <T>(create: () => T, least = 0) => Array.from({length: least + random(3)}, create)
   const token = () => `t${random(1000)}`
-  // The YAML library cannot read back texts with byte order marks, or with only line ends and spaces.
+
+  // The YAML library cannot read back texts with byte order marks, or with only line ends and
+  // spaces.
   const parts = PARTS.filter((part) => part !== '\ufeff')
   const text = () => {
     const special = some(() => parts[random(parts.length)], 1).join('')
     return random(2) === 0 ? special + token() : token() + special
   }
+
   const randomValue = (kind: FieldKind, name: string): unknown => {
     if (kind === 'name') return token()
     if (kind === 'text') return name.startsWith('filter') ? `${token()}.>` : text()
     if (kind === 'flag') return random(2) === 0
     if (kind === 'duration') return random(1e6) * 10 ** random(10)
-    if (kind === 'time') return new Date(random(2 ** 31) * 1000).toISOString().replace('.000Z', '.000000001Z')
+    if (kind === 'time') {
+      return new Date(random(2 ** 31) * 1000).toISOString().replace('.000Z', '.000000001Z')
+    }
     if (kind === 'texts') return some(() => (/subjects/.test(name) ? `*.${token()}` : text()))
     if (kind === 'durations') return some(() => random(1e6) * 1000)
     if (kind === 'notes') return Object.fromEntries(some(() => [token(), text()]))
     if ('oneOf' in kind) return kind.oneOf[random(kind.oneOf.length)]
-    if ('least' in kind) return Math.min(Number(kind.least) + random(6) * 2 ** random(40), Number(kind.most ?? 2 ** 50))
+    if ('least' in kind) {
+      return Math.min(
+        Number(kind.least) + random(6) * 2 ** random(40),
+        Number(kind.most ?? 2 ** 50),
+      )
+    }
     if ('each' in kind) return some(() => configOf(kind.each, {}))
     return configOf(kind.fields, {})
   }
+
   const configOf = (fields: Fields, given: object): {[name: string]: unknown} => {
     const chosen = Object.entries(fields).filter(
       ([name, {required}]) => !(name in given) && (required || random(3) === 0),
     )
-    return {...given, ...Object.fromEntries(chosen.map(([name, {kind}]) => [name, randomValue(kind, name)]))}
+    return {
+      ...given,
+      ...Object.fromEntries(chosen.map(([name, {kind}]) => [name, randomValue(kind, name)])),
+    }
   }
+
   const written = (config: object, fields: Fields) => convertFields({...config}, fields, withUnit)
   for (let i = 0; i < 500; i++) {
     const config = configOf(STREAM_FIELDS, {name: 'S'})
-    const consumer = configOf(CONSUMER_FIELDS, {name: 'C', durable_name: 'C', filter_subjects: undefined})
+    const consumer = configOf(CONSUMER_FIELDS, {
+      name: 'C',
+      durable_name: 'C',
+      filter_subjects: undefined,
+    })
+
     const consumers = [written(consumer, CONSUMER_FIELDS)]
     const yaml = toYaml({streams: [{...written(config, STREAM_FIELDS), consumers}]})
     const wanted = await read(yaml)
     const {name: _, ...rest} = config
     const {name: __, filter_subjects: ___, ...inner} = consumer
     const {config: stream, consumers: found} = wanted.get('S')!
+
     // `readManifests` omits empty values that contradict other fields. `differences` ignores these.
     expect(differences(stream!, rest), yaml).toEqual([])
     expect(differences(found.get('C')!.config, inner), yaml).toEqual([])

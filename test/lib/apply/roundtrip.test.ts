@@ -39,10 +39,12 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
     writeFileSync(file, text)
     return readManifests([file], {env: {}, notice() {}})
   }
+
   const apply = async (wanted: Wanted) => {
     const changes = await planChanges(api, wanted, {})
     return applyPlanned(api, changes)
   }
+
   /** Exports everything. Adds a warning to `lost` for settings that the format cannot express. */
   const exported = async (format: 'nats' | 'kubernetes', lost: string[] = []) => {
     const {found, all} = await readStored(api, [])
@@ -56,38 +58,52 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
     const refused: object[] = []
     for (let seed = 1; seed <= FILES; seed++) {
       const wanted = await read(JSON.stringify(randomManifest(seeded(seed), MINOR[version])))
-      for (const {change, status, error} of await apply(wanted))
+      for (const {change, status, error} of await apply(wanted)) {
         if (status !== 'done') refused.push({seed, error, ...change})
+      }
       open.push(...described(seed, await planChanges(api, wanted, {})))
 
       for (const format of FORMATS) {
         const lost: string[] = []
         const changes = await planChanges(api, await read(await exported(format, lost)), {})
-        const isKept = (change: Change) => !lost.some((text) => text.includes(formatAssetTitle(change)))
+        const isKept = (change: Change) =>
+          !lost.some((text) => text.includes(formatAssetTitle(change)))
         open.push(...described(seed, changes.filter(isKept)))
       }
     }
+
     expect(open).toEqual([])
     expect(refused).toEqual([])
   })
 
   test.each(FORMATS)('an export as %s creates the same configurations again', async (format) => {
     const listAll = async () => {
-      const streams = (await listStreams(api)).items.map(({config}) => ({config, fields: STREAM_FIELDS}))
+      const streams = (await listStreams(api)).items.map(({config}) => ({
+        config,
+        fields: STREAM_FIELDS,
+      }))
       const lists = await Promise.all(streams.map(({config}) => listConsumers(api, config.name)))
-      const consumers = lists.flatMap(({items}) => items.map(({config}) => ({config, fields: CONSUMER_FIELDS})))
+      const consumers = lists.flatMap(({items}) =>
+        items.map(({config}) => ({config, fields: CONSUMER_FIELDS})),
+      )
       return [...streams, ...consumers]
     }
+
     const text = await exported(format)
     const before = await listAll()
-    for (const {config, fields} of before)
+    for (const {config, fields} of before) {
       if (fields === STREAM_FIELDS) await api.request(`STREAM.DELETE.${config.name}`)
+    }
+
     const outcomes = await apply(await read(text))
     expect(outcomes.filter(({status}) => status !== 'done')).toEqual([])
 
     const after = await listAll()
     expect(after.map(({config}) => config.name)).toEqual(before.map(({config}) => config.name))
-    const differing = before.flatMap(({config, fields}, i) => differences(config, after[i]!.config, fields))
+    const differing = before.flatMap(({config, fields}, i) =>
+      differences(config, after[i]!.config, fields),
+    )
+
     // `export` warns about these.
     const lost = format === 'kubernetes' ? ['republish.headers_only', 'description'] : []
     expect(differing.filter(({field}) => !lost.includes(field))).toEqual([])

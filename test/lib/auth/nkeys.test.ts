@@ -15,18 +15,26 @@ import {
 const signal = new AbortController().signal
 
 describe('an nkey', () => {
-  test.each(Object.keys(KEY_KINDS) as KeyKind[])('of the kind %s is compatible with the nkeys library', (kind) => {
-    const [ours, random] = [createKeyFromBytes(kind, Buffer.alloc(32, 7)), createPair(KEY_KINDS[kind])]
-    expect(fromSeed(Buffer.from(getSeed(ours))).getPublicKey()).toBe(ours.getPublicKey())
-    expect(ours.getPublicKey()[0]).toBe(random.getPublicKey()[0])
-    expect(getSeed(ours).slice(0, 2)).toBe(getSeed(random).slice(0, 2))
-    expect(kindOfKey(ours.getPublicKey())).toBe(kind === 'x25519' ? 'curve' : kind)
-  })
+  test.each(Object.keys(KEY_KINDS) as KeyKind[])(
+    'of the kind %s is compatible with the nkeys library',
+    (kind) => {
+      const ours = createKeyFromBytes(kind, Buffer.alloc(32, 7))
+      const random = createPair(KEY_KINDS[kind])
+      expect(fromSeed(Buffer.from(getSeed(ours))).getPublicKey()).toBe(ours.getPublicKey())
+      expect(ours.getPublicKey()[0]).toBe(random.getPublicKey()[0])
+      expect(getSeed(ours).slice(0, 2)).toBe(getSeed(random).slice(0, 2))
+      expect(kindOfKey(ours.getPublicKey())).toBe(kind === 'x25519' ? 'curve' : kind)
+    },
+  )
 
   test('is created from the first 32 bytes of a file', () => {
     const bytes = Buffer.alloc(40, 9)
-    expect(getSeed(keyFromEntropy('user', bytes))).toBe(getSeed(createKeyFromBytes('user', bytes.subarray(0, 32))))
-    expect(() => keyFromEntropy('user', bytes.subarray(9))).toThrow('--entropy: the file has 31 bytes')
+    expect(getSeed(keyFromEntropy('user', bytes))).toBe(
+      getSeed(createKeyFromBytes('user', bytes.subarray(0, 32))),
+    )
+    expect(() => keyFromEntropy('user', bytes.subarray(9))).toThrow(
+      '--entropy: the file has 31 bytes',
+    )
   })
 
   test('begins with the requested letters', async () => {
@@ -46,9 +54,11 @@ describe('an nkey', () => {
 })
 
 test('signs and verifies in node:crypto as in the library', () => {
-  const [seed, data] = [Buffer.alloc(32, 3), Buffer.from('nonce')]
+  const seed = Buffer.alloc(32, 3)
+  const data = Buffer.from('nonce')
   const {publicKey, secretKey} = nacl.sign.keyPair.fromSeed(seed)
   const signature = nacl.sign.detached(data, secretKey)
+
   // Equal signatures show equal public keys, too, because a signature depends on both keys.
   expect(signature).toEqual(createKeyFromBytes('user', seed).sign(data))
   expect(nacl.sign.detached.verify(data, signature, publicKey)).toBe(true)

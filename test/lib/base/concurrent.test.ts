@@ -1,7 +1,8 @@
 import {expect, test} from 'vitest'
 import {allInOrder, forEachConcurrently} from '../../../src/lib/base/concurrent.ts'
 
-const failing = (message: string, wait: Promise<unknown>) => wait.then(() => Promise.reject(new Error(message)))
+const failing = (message: string, wait: Promise<unknown>) =>
+  wait.then(() => Promise.reject(new Error(message)))
 
 test('the error of the first value is thrown, even if a later value fails earlier', async () => {
   const second = failing('second', Promise.resolve())

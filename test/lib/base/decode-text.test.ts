@@ -32,5 +32,7 @@ test('text in a legacy code page is rejected with its line', () => {
     'x.yaml: line 2 is not valid UTF-8',
   )
   expect(() => decodeText(Buffer.from('é', 'latin1'), 'x')).toThrow('x: line 1 is not valid UTF-8')
-  expect(() => decodeText(Buffer.from([0xff, 0xfe, 0x00, 0xd8]), 'x')).toThrow('x is not valid UTF-16')
+  expect(() => decodeText(Buffer.from([0xff, 0xfe, 0x00, 0xd8]), 'x')).toThrow(
+    'x is not valid UTF-16',
+  )
 })

@@ -1,5 +1,12 @@
 import {describe, expect, test} from 'vitest'
-import {half, type Integer, minus, parseInteger, plus, times} from '../../../src/lib/base/integers.ts'
+import {
+  half,
+  type Integer,
+  minus,
+  parseInteger,
+  plus,
+  times,
+} from '../../../src/lib/base/integers.ts'
 import {parseJson, toJson} from '../../../src/lib/base/json.ts'
 import {parseBytes, parseCount, parseNanoseconds} from '../../../src/lib/base/units.ts'
 
@@ -16,7 +23,9 @@ describe('JSON with whole numbers of any size', () => {
   })
 
   test('is read exactly at any position in a text', () => {
-    for (let i = 0; i < 32; i++) expect(parseJson(`${' '.repeat(i)}9007199254740993`)).toBe(9007199254740993n)
+    for (let i = 0; i < 32; i++) {
+      expect(parseJson(`${' '.repeat(i)}9007199254740993`)).toBe(9007199254740993n)
+    }
   })
 
   test('becomes a number if that has the same digits, otherwise a bigint', () => {
@@ -34,12 +43,17 @@ describe('JSON with whole numbers of any size', () => {
     expect(parseJson('{"a":9223372036854775807,"a":1}')).toEqual({a: 1})
   })
 
-  test.each(['', '{', '{"a":9223372036854775807', '01', '{"a":9223372036854775807}}'])('%j is refused', (text) => {
-    expect(() => parseJson(text)).toThrow(SyntaxError)
-  })
+  test.each(['', '{', '{"a":9223372036854775807', '01', '{"a":9223372036854775807}}'])(
+    '%j is refused',
+    (text) => {
+      expect(() => parseJson(text)).toThrow(SyntaxError)
+    },
+  )
 
   test('is written with indentation, and without undefined members', () => {
-    expect(toJson({a: [LARGEST], b: undefined}, 2)).toBe('{\n  "a": [\n    9223372036854775807\n  ]\n}')
+    expect(toJson({a: [LARGEST], b: undefined}, 2)).toBe(
+      '{\n  "a": [\n    9223372036854775807\n  ]\n}',
+    )
   })
 })
 

@@ -67,6 +67,7 @@ test('long texts are masked in linear time', () => {
       const masked = mask(text)
       expect(mask(masked), part).toBe(masked)
     }
+
     expect(mayBeSecret(text), part).toBe(!harmless.includes(part))
     expect(quote(text).length, part).toBeLessThan(110)
   }

@@ -16,8 +16,9 @@ describe('parseDuration', () => {
     ['-1s', -1000],
   ])('%s is %d ms', (text, expected) => expect(parseDuration(text)).toBeCloseTo(expected, 9))
 
-  test.each(['', '1', 's', '1 s', '1parsec', 'abc', '1s2', '1h-1m', '--1s'])('%j is not a duration', (text) =>
-    expect(parseDuration(text)).toBeUndefined(),
+  test.each(['', '1', 's', '1 s', '1parsec', 'abc', '1s2', '1h-1m', '--1s'])(
+    '%j is not a duration',
+    (text) => expect(parseDuration(text)).toBeUndefined(),
   )
 })
 
@@ -60,5 +61,7 @@ describe('parseBytes', () => {
     ['-1', -1],
   ])('%s is %d', (text, expected) => expect(parseBytes(text)).toBe(expected))
 
-  test.each(['', 'abc', '1 parsec', 'MB'])('%j is not a size', (text) => expect(parseBytes(text)).toBeUndefined())
+  test.each(['', 'abc', '1 parsec', 'MB'])('%j is not a size', (text) =>
+    expect(parseBytes(text)).toBeUndefined(),
+  )
 })

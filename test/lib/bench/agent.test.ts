@@ -5,9 +5,20 @@ import {estimateLoad, refusal} from '../../../src/lib/bench/agent/limits.ts'
 import {checkFacts, type Offer, readOffer} from '../../../src/lib/bench/agent/offer.ts'
 import {createPlan} from '../../../src/lib/bench/create-plan.ts'
 import type {BenchOptions} from '../../../src/lib/bench/flags.ts'
-import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '../../../src/lib/bench/kinds/index.ts'
+import {
+  type BenchKindName,
+  type BenchmarkPlan,
+  KINDS,
+  kinds,
+} from '../../../src/lib/bench/kinds/index.ts'
 import type {AgentFacts, Run} from '../../../src/lib/bench/result.ts'
-import {assignRoles, countPoolMessages, createRunOrder, getRunDuration, within} from '../../../src/lib/bench/shares.ts'
+import {
+  assignRoles,
+  countPoolMessages,
+  createRunOrder,
+  getRunDuration,
+  within,
+} from '../../../src/lib/bench/shares.ts'
 import {listWarnings} from '../../../src/lib/bench/totals.ts'
 import {readWords} from '../../../src/lib/bench/words.ts'
 
@@ -18,7 +29,11 @@ const plan = (kind: BenchKindName, options: BenchOptions = {}): BenchmarkPlan =>
   createPlan(kind, {subject: subjectOf(kind), ...options})
 
 /** An offer of a job with these flags. */
-async function offer(kind: BenchKindName, words: string[] = [], subject = subjectOf(kind)): Promise<Offer> {
+async function offer(
+  kind: BenchKindName,
+  words: string[] = [],
+  subject = subjectOf(kind),
+): Promise<Offer> {
   const all = [...words, '--', ...(subject ? [subject] : [])]
   const wanted = await readWords(kind, all)
     .then((options) => createPlan(kind, options))
@@ -34,16 +49,22 @@ describe('jobs from coordinators', () => {
   test.each(KINDS)('a job with flags is accepted: %s', async (kind) => {
     expect((await read(await offer(kind))).plan).toEqual(plan(kind))
     const flags = ['--msgs=10', '--duration=1s', '--warmup=10ms']
-    expect((await read(await offer(kind, flags))).plan).toEqual(plan(kind, {msgs: 10, duration: 1000, warmup: 10}))
+    expect((await read(await offer(kind, flags))).plan).toEqual(
+      plan(kind, {msgs: 10, duration: 1000, warmup: 10}),
+    )
   })
 
   test('receivers can use wildcards', async () => {
     expect((await read(await offer('sub', [], 'a.>'))).plan.subject).toBe('a.>')
     expect((await read(await offer('service serve', [], 'a.*'))).plan.subject).toBe('a.*')
-    await expect(read(await offer('sub', ['--multisubject'], 'a.>'))).rejects.toThrow('has > before its end')
+    await expect(read(await offer('sub', ['--multisubject'], 'a.>'))).rejects.toThrow(
+      'has > before its end',
+    )
   })
 
-  test.each<[what: string, kind: BenchKindName, words: string[], subject: string | undefined, why: string]>([
+  test.each<
+    [what: string, kind: BenchKindName, words: string[], subject: string | undefined, why: string]
+  >([
     ['an unknown flag', 'pub', ['--command=rm'], 's', "unknown flag '--command'"],
     ['a member of every object', 'pub', ['--__proto__=x'], 's', "unknown flag '--__proto__'"],
     ['a file to send', 'pub', ['--payload=/etc/passwd'], 's', "unknown flag '--payload'"],
@@ -54,14 +75,26 @@ describe('jobs from coordinators', () => {
     ['half a client', 'pub', ['--clients=0.5'], 's', 'is not a number of clients'],
     ['a size that is none', 'pub', ['--size=x'], 's', 'is not a size'],
     ['a size that is too large', 'pub', ['--size=1TiB'], 's', 'is not a size'],
-    ['an object that is too large', 'object put', ['--size=65MiB'], undefined, 'must be at most 67108864 bytes'],
+    [
+      'an object that is too large',
+      'object put',
+      ['--size=65MiB'],
+      undefined,
+      'must be at most 67108864 bytes',
+    ],
     ['a negative rate', 'pub', ['--rate=-1'], 's', 'is not a rate'],
     ['no subject', 'pub', [], '', "required argument 'subject' not provided"],
     ['a wildcard', 'pub', [], '>', 'wildcard'],
     ['two lines in a header', 'pub', ['--header=A: b\r\nPUB x'], 's', 'line break'],
     ['a name that no stream has', 'js pub async', ['--stream=S.>'], 's', 'not a valid stream name'],
     ['a bucket that is a pattern', 'kv put', ['--bucket=*'], undefined, 'not a valid bucket name'],
-    ['a long name of a bucket', 'kv put', [`--bucket=${'b'.repeat(256)}`], undefined, 'the bucket name is too long'],
+    [
+      'a long name of a bucket',
+      'kv put',
+      [`--bucket=${'b'.repeat(256)}`],
+      undefined,
+      'the bucket name is too long',
+    ],
     ['no room for the stamp', 'pubsub', ['--size=8'], 's', 'must be at least 28 bytes'],
   ])('%s is refused', async (_what, kind, words, subject, why) => {
     await expect(read(await offer(kind, words, subject))).rejects.toThrow(why)
@@ -80,8 +113,9 @@ describe('jobs from coordinators', () => {
       {...valid, words: Array(1001).fill('--header=A:b')},
       {...valid, payload: 2 ** 40},
       {...valid, payload: -1},
-    ])
+    ]) {
       await expect(read(wrong)).rejects.toThrow('the offer is invalid')
+    }
   })
 
   test('another version of nats is refused, with both versions', async () => {
@@ -91,16 +125,27 @@ describe('jobs from coordinators', () => {
     const refused = (other: string) =>
       `it has nats 9.0.0 (protocol 2), but the benchmark was started with ${other}; ${install}`
     await expect(read(old)).rejects.toThrow(refused('nats 0.1.0 (protocol 1)'))
-    await expect(read({...valid, version: '9.1.0', protocol: 3})).rejects.toThrow(refused('nats 9.1.0 (protocol 3)'))
-    for (const newer of [{kind: 'telepathy'}, {kind: 'toString'}, {plan: {...valid.plan, size: 256}}])
-      await expect(read({...valid, ...newer, version: '9.1.0'})).rejects.toThrow(refused('nats 9.1.0 (protocol 2)'))
+    await expect(read({...valid, version: '9.1.0', protocol: 3})).rejects.toThrow(
+      refused('nats 9.1.0 (protocol 3)'),
+    )
+
+    for (const newer of [
+      {kind: 'telepathy'},
+      {kind: 'toString'},
+      {plan: {...valid.plan, size: 256}},
+    ]) {
+      await expect(read({...valid, ...newer, version: '9.1.0'})).rejects.toThrow(
+        refused('nats 9.1.0 (protocol 2)'),
+      )
+    }
   })
 
   test('clients must match the plan', async () => {
     const three = await offer('pub', ['--clients=3'])
     expect((await read({...three, clients: [2, 0]})).clients).toEqual([2, 0])
-    for (const clients of [undefined, [], [3], [-1], [0, 0], ['0'], [0.5]])
+    for (const clients of [undefined, [], [3], [-1], [0, 0], ['0'], [0.5]]) {
       await expect(read({...three, clients})).rejects.toThrow('the clients do not match the plan')
+    }
   })
 })
 
@@ -146,6 +191,7 @@ test('the shortest round trip determines the clock of an agent', () => {
     there: {clock: there, time: there + 7000},
     back: {clock: back, time: back + 5000},
   })
+
   // The other clock is 1000 ahead. In slow round trips, one direction takes longer.
   const rounds = [round(0, 1009, 10), round(20, 1020.9, 22), round(40, 1041, 60)]
   const {offset, uncertainty, timeOffset, slowest} = estimate(rounds)
@@ -164,7 +210,11 @@ test('with fewer messages than clients, the last clients have an empty share', (
 test.each<[BenchKindName, object, string | undefined]>([
   ['pub', {}, undefined],
   ['pub', {available: -1}, 'available'],
-  ['js get sync', {first: 1, last: 3, messages: 2, direct: true, gaps: true, available: 2}, undefined],
+  [
+    'js get sync',
+    {first: 1, last: 3, messages: 2, direct: true, gaps: true, available: 2},
+    undefined,
+  ],
   ['js get batch', {first: 1, last: '3', messages: 2, direct: true, gaps: true}, 'last'],
   ['js fetch', {consumer: {name: 'nats-bench', ack_policy: 'explicit'}}, undefined],
   ['js fetch', {consumer: {name: 'a b'}}, 'consumer'],
@@ -190,7 +240,9 @@ test('warnings report late agents, and clock differences above the measured late
 test('--agents accepts a number or names', () => {
   expect(parseAgents('4')).toBe(4)
   expect(parseAgents('load1, load2,10.0.0.1x')).toEqual(['load1', 'load2', '10.0.0.1x'])
-  for (const wrong of ['', '0', '-1', '1.5', 'a,,b', ',', '1001']) expect(() => parseAgents(wrong)).toThrow('--agents')
+  for (const wrong of ['', '0', '-1', '1.5', 'a,,b', ',', '1001']) {
+    expect(() => parseAgents(wrong)).toThrow('--agents')
+  }
 })
 
 test('the pools of all machines add up to the number of messages', () => {

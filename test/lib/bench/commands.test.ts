@@ -4,7 +4,8 @@ import {KINDS, kinds} from '../../../src/lib/bench/kinds/index.ts'
 import {globalFlags} from '../../../src/lib/flags/flags.ts'
 import {commands} from '../../support/program/build.ts'
 
-const commandOf = (kind: string) => commands.find(({id}) => id === `bench:${kind.replaceAll(' ', ':')}`)
+const commandOf = (kind: string) =>
+  commands.find(({id}) => id === `bench:${kind.replaceAll(' ', ':')}`)
 
 test('every kind has a command', () => {
   expect(KINDS.filter((kind) => !commandOf(kind))).toEqual([])
@@ -31,5 +32,7 @@ test('the command line omits connection flags', () => {
     '-H',
     'A:1',
   ]
-  expect(commandLine('bench:js:pub:async', argv, globalFlags)).toBe("nats bench js pub async 'x y' --size 1k -H A:1")
+  expect(commandLine('bench:js:pub:async', argv, globalFlags)).toBe(
+    "nats bench js pub async 'x y' --size 1k -H A:1",
+  )
 })

@@ -35,6 +35,7 @@ describe('Tally', () => {
     tally.did(1, 100)
     tally.failed(2, new Error('no'))
     expect([...cells]).toEqual([0, 4, 0, 2])
+
     expect(tally.report({...PUBLISHER, client: 1}, 'x', 5)).toMatchObject({
       client: 1,
       messages: 4,
@@ -44,6 +45,7 @@ describe('Tally', () => {
       reconnects: 5,
       latency: undefined,
     })
+
     // The next run starts at 0.
     new Tally(cells, 1)
     expect([...cells]).toEqual([0, 0, 0, 0])
@@ -71,12 +73,28 @@ describe('totals', () => {
   }
 
   test('span the time of all clients with messages', () => {
-    const all = sumReports([report(0, 1000, 2000, 10), report(1, 1500, 3000, 20), report(2, 0, 9000, 0)])
-    expect(all).toMatchObject({messages: 30, bytes: 300, seconds: 2, rate: 15, byte_rate: 150, reconnects: 3})
+    const all = sumReports([
+      report(0, 1000, 2000, 10),
+      report(1, 1500, 3000, 20),
+      report(2, 0, 9000, 0),
+    ])
+    expect(all).toMatchObject({
+      messages: 30,
+      bytes: 300,
+      seconds: 2,
+      rate: 15,
+      byte_rate: 150,
+      reconnects: 3,
+    })
   })
 
   test('without duration have no rate', () => {
-    expect(sumReports([report(0, 1000, 1000, 1)])).toMatchObject({messages: 1, seconds: 0, rate: 0, byte_rate: 0})
+    expect(sumReports([report(0, 1000, 1000, 1)])).toMatchObject({
+      messages: 1,
+      seconds: 0,
+      rate: 0,
+      byte_rate: 0,
+    })
     expect(sumReports([report(0, 2000, 1000, 0)])).toMatchObject({messages: 0, seconds: 0, rate: 0})
   })
 
@@ -93,7 +111,11 @@ describe('totals', () => {
     tally.failed(2, new Error('b'))
     const other = new Tally(counters(1), 0)
     other.failed(3, new Error('a'))
-    const {error_messages: messages} = sumReports([tally.report(PUBLISHER, 'x', 0), other.report(PUBLISHER, 'x', 0)])
+
+    const {error_messages: messages} = sumReports([
+      tally.report(PUBLISHER, 'x', 0),
+      other.report(PUBLISHER, 'x', 0),
+    ])
     expect(messages).toEqual([
       {message: 'a', count: 4},
       {message: 'b', count: 2},
@@ -117,8 +139,9 @@ describe('latencies', () => {
       [summary.max, 4000],
       [summary.p50, 2000],
       [summary.p9999, 4000],
-    ])
+    ]) {
       expect(Math.abs(value! - wanted!) / wanted!).toBeLessThan(2e-3)
+    }
   })
 
   test('are undefined without values', () => {
@@ -150,8 +173,9 @@ describe('the timeline', () => {
       [10, 1],
       [110, 5],
       [340, 9],
-    ])
+    ]) {
       recorder.sample(elapsed!, messages!)
+    }
     expect(recorder.timeline).toEqual({interval_ms: 100, messages: [1, 5, 9, 9]})
   })
 
@@ -169,7 +193,8 @@ describe('the timeline', () => {
 describe('a pool', () => {
   test('gives out each message once', () => {
     const memory = new SharedArrayBuffer(8)
-    const [one, two] = [new MessagePool(memory), new MessagePool(memory)]
+    const one = new MessagePool(memory)
+    const two = new MessagePool(memory)
     one.fill(10)
     expect([one.take(6), two.take(6), one.take(1)]).toEqual([6, 4, 0])
     expect(two.isEmpty).toBe(true)
@@ -184,7 +209,13 @@ describe('messages in flight', () => {
   test('are found by their numbers until they are answered', () => {
     const all = new SendTimes(4)
     for (let i = 0; i < 4; i++) all.add(10 + i, 20 + i)
-    expect([all.waiting, all.room, all.has(3), all.has(4), all.has(-1)]).toEqual([4, 4, true, false, false])
+    expect([all.waiting, all.room, all.has(3), all.has(4), all.has(-1)]).toEqual([
+      4,
+      4,
+      true,
+      false,
+      false,
+    ])
     expect([all.begunAt(2), all.firstSent(2), all.lastSent(2)]).toEqual([12, 22, 22])
     all.sentAgain(2, 99)
     expect([all.firstSent(2), all.lastSent(2)]).toEqual([22, 99])
@@ -218,7 +249,13 @@ describe('messages in flight', () => {
 
   test('use numbers again if there is only one answer, except after a repetition or another run', () => {
     const all = new SendTimes(2, true)
-    expect([exchange(all), exchange(all), exchange(all, true), exchange(all), exchange(all)]).toEqual([0, 1, 0, 1, 2])
+    expect([
+      exchange(all),
+      exchange(all),
+      exchange(all, true),
+      exchange(all),
+      exchange(all),
+    ]).toEqual([0, 1, 0, 1, 2])
     all.add(1, 1)
     all.reset()
     expect([all.next, all.waiting]).toEqual([0, 0])
@@ -232,7 +269,12 @@ describe('stamps', () => {
     const run = runNumber('id', 3)
     writeStamp(bytes, 5, {run, publisher: 7, index: 2 ** 40 + 1, time: 123456.789})
     expect(isStamp(bytes, 5, 33, run)).toBe(true)
-    expect([readPublisher(bytes, 5), readIndex(bytes, 5), readTime(bytes, 5)]).toEqual([7, 2 ** 40 + 1, 123456.789])
+
+    expect([readPublisher(bytes, 5), readIndex(bytes, 5), readTime(bytes, 5)]).toEqual([
+      7,
+      2 ** 40 + 1,
+      123456.789,
+    ])
     expect(isStamp(bytes, 5, 32, run)).toBe(false)
     expect(isStamp(bytes, 5, 33, runNumber('id', 4))).toBe(false)
     expect(isStamp(bytes, 5, 33, runNumber('other', 3))).toBe(false)
@@ -241,20 +283,28 @@ describe('stamps', () => {
 
   test('are counted once, in any order', () => {
     const received = new ReceivedNumbers()
-    expect([received.add(100_000), received.add(0), received.add(7), received.add(8), received.add(7)]).toEqual([
-      true,
-      true,
-      true,
-      true,
-      false,
-    ])
+    expect([
+      received.add(100_000),
+      received.add(0),
+      received.add(7),
+      received.add(8),
+      received.add(7),
+    ]).toEqual([true, true, true, true, false])
     expect(received.count).toBe(4)
     expect(received.add(100_000)).toBe(false)
   })
 })
 
 describe('the verdict', () => {
-  const plan: BenchmarkPlan = {kind: 'pub', clients: 1, messages: 100, repeat: 1, idleTimeout: 1000, size: 1}
+  const plan: BenchmarkPlan = {
+    kind: 'pub',
+    clients: 1,
+    messages: 100,
+    repeat: 1,
+    idleTimeout: 1000,
+    size: 1,
+  }
+
   const run = (more: Partial<Run>): Run =>
     ({
       messages: 100,
@@ -266,6 +316,7 @@ describe('the verdict', () => {
       client_load: {utilization: 0.5, delay_p99: 1},
       ...more,
     }) as Run
+
   const verdict = (runs: Run[], ending?: Parameters<typeof findFailure>[1], own = plan) =>
     findFailure({runs, plan: own} as Parameters<typeof findFailure>[0], ending)
 
@@ -292,7 +343,11 @@ describe('the verdict', () => {
   test('the reason for an early end has priority', () => {
     const runs = [run({messages: 5, errors: 1, error_messages: [{message: 'no', count: 1}]})]
     const idle = verdict(runs, {idle: '1s'})!
-    expect([idle.message, idle.exitCode]).toEqual(['nothing happened for 1s after 5 of 100 messages', 6])
+    expect([idle.message, idle.exitCode]).toEqual([
+      'nothing happened for 1s after 5 of 100 messages',
+      6,
+    ])
+
     const denied = verdict(runs, {failed: {message: 'permission denied', exitCode: 4}})!
     expect([denied.message, denied.exitCode]).toEqual(['permission denied', 4])
     expect(verdict(runs, {failed: {message: 'odd', exitCode: 1}})!.exitCode).toBe(9)
@@ -315,6 +370,7 @@ describe('the verdict', () => {
     expect(listWarnings({...plan, rate: 10}, [run({}), run({rate: 9})])).toEqual([
       'The target rate of 10 messages per second was not reached: 9 (client CPU 50 %)',
     ])
+
     const busy = {utilization: 1, delay_p99: 1}
     expect(listWarnings(plan, [run({client_load: busy})])).toHaveLength(1)
     expect(listWarnings(plan, [run({client_load: busy, seconds: 0.5})])).toEqual([])

@@ -8,7 +8,8 @@ const globals = {
   timeout: {type: 'option' as const},
   trace: {type: 'boolean' as const},
 }
-const translate = (line: string, leading: string[] = []) => translateOldForm(leading, splitWords(line), globals)
+const translate = (line: string, leading: string[] = []) =>
+  translateOldForm(leading, splitWords(line), globals)
 
 describe('the old form of bench', () => {
   test.each([
@@ -34,14 +35,20 @@ describe('the old form of bench', () => {
     ['foo --sub 2 --reply --msgs 100 --subsleep 1ms', 'service serve foo --clients 2 --sleep 1ms'],
     ['foo --pub 10 --request --msgs 1000', 'service request foo --clients 10 --msgs 1000'],
     ['foo --js --pub 1', 'js pub async foo --clients 1 --create'],
-    ['foo --js --purge --pub 1 --pubbatch 256', 'js pub async foo --clients 1 --create --purge --batch 256'],
+    [
+      'foo --js --purge --pub 1 --pubbatch 256',
+      'js pub async foo --clients 1 --create --purge --batch 256',
+    ],
     ['foo --js --pub 1 --syncpub', 'js pub sync foo --clients 1 --create'],
     [
       'foo --js --pub 1 --storage memory --replicas 3 --maxbytes 1GB --dedup --dedupwindow 1m',
       'js pub async foo --clients 1 --create --storage memory --replicas 3 --maxbytes 1GB --dedup --dedupwindow 1m',
     ],
     ['foo --js --pub 1 --stream ORDERS', 'js pub async foo --clients 1 --stream ORDERS'],
-    ['foo --js --pub 1 --stream benchstream', 'js pub async foo --clients 1 --create --stream benchstream'],
+    [
+      'foo --js --pub 1 --stream benchstream',
+      'js pub async foo --clients 1 --create --stream benchstream',
+    ],
     ['foo --js --sub 4', 'js ordered --clients 4 --filter foo'],
     ['foo --js --sub 4 --multisubject', "js ordered --clients 4 --filter 'foo.*'"],
     ['foo --js --sub 4 --pull', 'js fetch --clients 4 --filter foo'],
@@ -79,17 +86,25 @@ describe('the old form of bench', () => {
     const {argv, notes} = translate(old)
     expect(notes).toEqual([`this form is deprecated; running: nats bench ${line}`])
     expect(argv.slice(argv.indexOf('bench'))).toEqual(['bench', ...splitWords(line)])
+
     // The translated command accepts all flags.
     const command = commands.findLast(({id}) => argv.join(':').startsWith(`${id}:`))
-    const known = Object.values(command?.flags ?? {}).flatMap(({name}) => [`--${name}`, `--no-${name}`])
-    if (command) expect(known).toEqual(expect.arrayContaining(argv.filter((word) => /^--[a-z-]+$/.test(word))))
+    const known = Object.values(command?.flags ?? {}).flatMap(({name}) => [
+      `--${name}`,
+      `--no-${name}`,
+    ])
+
+    if (command) {
+      expect(known).toEqual(expect.arrayContaining(argv.filter((word) => /^--[a-z-]+$/.test(word))))
+    }
   })
 
   test('passes global flags on without showing them', () => {
-    const {argv, notes} = translate('foo -s nats://u:p@h --pub 1 --trace -j --jstimeout 30s --timeout=2s', [
-      '--server',
-      'x',
-    ])
+    const {argv, notes} = translate(
+      'foo -s nats://u:p@h --pub 1 --trace -j --jstimeout 30s --timeout=2s',
+      ['--server', 'x'],
+    )
+
     expect(argv).toEqual([
       '--server',
       'x',
@@ -135,12 +150,28 @@ describe('the old form of bench', () => {
     ['foo bar --pub 1', 'there is more than one subject', 'see: nats bench --help'],
     ['foo --pub', '--pub needs a value', undefined],
     ['foo --pub 1 --js=true', '--js takes no value', undefined],
-    ['foo --pub 1 --warmup 5', 'unknown flag "--warmup" in the old form of bench', 'see: nats bench --help'],
-    ['foo --pub 1 --mgs 5', 'unknown flag "--mgs" in the old form of bench', 'did you mean --msgs?'],
-    ['foo --js --pub 1 --sub 1 --csv out.csv', '--csv cannot be used with two benchmarks', 'separately, or use --json'],
+    [
+      'foo --pub 1 --warmup 5',
+      'unknown flag "--warmup" in the old form of bench',
+      'see: nats bench --help',
+    ],
+    [
+      'foo --pub 1 --mgs 5',
+      'unknown flag "--mgs" in the old form of bench',
+      'did you mean --msgs?',
+    ],
+    [
+      'foo --js --pub 1 --sub 1 --csv out.csv',
+      '--csv cannot be used with two benchmarks',
+      'separately, or use --json',
+    ],
     ['foo --pub 1 --js --kv', '--js and --kv cannot be combined', undefined],
     ['foo --sub 1 --js --pull --push', '--pull and --push cannot be combined', undefined],
-    ['foo --pub 1 --request --js', '--request and --reply cannot be combined with --js or --kv', undefined],
+    [
+      'foo --pub 1 --request --js',
+      '--request and --reply cannot be combined with --js or --kv',
+      undefined,
+    ],
     [
       'foo --pub 1 --sub 1 --request',
       'requesters and responders need separate commands',
@@ -151,8 +182,16 @@ describe('the old form of bench', () => {
       'requesters and responders need separate commands',
       'nats bench service serve foo',
     ],
-    ['foo --pub 1 --reply', 'requesters and responders need separate commands', 'nats bench service serve foo'],
-    ['foo --pub 1 --js --retries 3', '--retries is no longer supported', 'omit it: temporary failures'],
+    [
+      'foo --pub 1 --reply',
+      'requesters and responders need separate commands',
+      'nats bench service serve foo',
+    ],
+    [
+      'foo --pub 1 --js --retries 3',
+      '--retries is no longer supported',
+      'omit it: temporary failures',
+    ],
     [
       'foo --sub 1 --subsleep 1s',
       '--subsleep is not supported for Core NATS subscribers',
@@ -165,6 +204,7 @@ describe('the old form of bench', () => {
     } catch (thrown) {
       error = thrown as typeof error
     }
+
     expect(error).toMatchObject({exitCode: 2, message: expect.stringContaining(message)})
     if (hint) expect(error!.hint).toContain(hint)
   })

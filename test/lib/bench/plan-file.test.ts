@@ -27,9 +27,23 @@ stages:
       ['publish', ['pub']],
       ['mix', ['writers', 'js pub sync', 'js pub sync 2']],
     ])
+
     expect(plan.stages.flatMap(({jobs}) => jobs.map((job) => job.plan))).toMatchObject([
-      {kind: 'pub', subject: 'b.a', clients: 4, messages: 10_000, size: 1024, rate: 1e6, headers: ['A:1', 'B:2']},
-      {kind: 'js pub async', subject: 'b.js', stream: {name: 'BENCH', create: true}, duration: 90_000},
+      {
+        kind: 'pub',
+        subject: 'b.a',
+        clients: 4,
+        messages: 10_000,
+        size: 1024,
+        rate: 1e6,
+        headers: ['A:1', 'B:2'],
+      },
+      {
+        kind: 'js pub async',
+        subject: 'b.js',
+        stream: {name: 'BENCH', create: true},
+        duration: 90_000,
+      },
       {kind: 'js pub sync', messages: 500, clients: 1},
       {kind: 'js pub sync', messages: 10_000},
     ])
@@ -46,8 +60,9 @@ stages:
       - {kind: js consume, acks: all, doubleack: false, filter: [a, b.*]}
       - {kind: kv put, randomize: 5, size: 1k}
 `)
-    for (const {plan, words} of stage!.jobs)
+    for (const {plan, words} of stage!.jobs) {
       expect(createPlan(plan.kind, await readWords(plan.kind, words))).toEqual(plan)
+    }
   })
 
   test('reads values like flags, not like YAML', async () => {
@@ -58,9 +73,9 @@ stages:
       'plan.yaml:1:60: msgs: "0o17" is not a number of messages; give a whole number from 1 to 9007199254740991, for example 1000 or 10k',
       'plan.yaml:1:72: size: "1_0" is not a size; give a number of bytes from 1 up, for example 128, 1KiB or 64k',
     ])
-    expect(await stagesOf('stages: [{name: 010, jobs: [{kind: pub, subject: no, msgs: 010}]}]')).toMatchObject([
-      {name: '010', jobs: [{plan: {subject: 'no', messages: 10}}]},
-    ])
+    expect(
+      await stagesOf('stages: [{name: 010, jobs: [{kind: pub, subject: no, msgs: 010}]}]'),
+    ).toMatchObject([{name: '010', jobs: [{plan: {subject: 'no', messages: 10}}]}])
   })
 
   test('accepts aliases of flags', async () => {
@@ -112,7 +127,9 @@ stages:
       - {name: p, kind: pub, subject: b.a, sweep: {clients: [1, 4]}}
       - {name: q, kind: pub, subject: b.a, size: 64}
 `)
-    expect(stages.map(({name, jobs}) => [name, jobs.map(({plan}) => [plan.size, plan.clients])])).toEqual([
+    expect(
+      stages.map(({name, jobs}) => [name, jobs.map(({plan}) => [plan.size, plan.clients])]),
+    ).toEqual([
       [
         'mix size=16 p.clients=1',
         [
@@ -172,27 +189,54 @@ describe('errors', () => {
     [`stages: [{name: , jobs: [${job}]}]`, '1:11: name is empty'],
     ['stages: [a]', '1:10: a stage is written as lines of NAME: VALUE'],
     ['stages: [{name: a, jobs: [pub]}]', '1:27: a job is written as lines of NAME: VALUE'],
-    [`stage: []\nstages: [{name: a, jobs: [${job}]}]`, '1:1: a plan has no "stage"; did you mean stages?'],
+    [
+      `stage: []\nstages: [{name: a, jobs: [${job}]}]`,
+      '1:1: a plan has no "stage"; did you mean stages?',
+    ],
     [`stages:\n- name: a\n  job: [${job}]`, '3:3: a stage has no "job"; did you mean jobs?'],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b.a, sise: 1}]}]',
       '1:53: a job has no "sise"; did you mean size?',
     ],
-    ['stages: [{name: a, jobs: [{subject: b.a}]}]', '1:27: a job needs a kind, for example kind: js pub async'],
-    ['stages: [{name: a, jobs: [{kind: pubb, subject: b.a}]}]', '1:34: kind: "pubb" is none; did you mean pub?'],
-    ['stages: [{name: a, jobs: [{kind: 17, subject: b.a}]}]', '1:34: kind: "17" is none; use pub, sub, pubsub,'],
+    [
+      'stages: [{name: a, jobs: [{subject: b.a}]}]',
+      '1:27: a job needs a kind, for example kind: js pub async',
+    ],
+    [
+      'stages: [{name: a, jobs: [{kind: pubb, subject: b.a}]}]',
+      '1:34: kind: "pubb" is none; did you mean pub?',
+    ],
+    [
+      'stages: [{name: a, jobs: [{kind: 17, subject: b.a}]}]',
+      '1:34: kind: "17" is none; use pub, sub, pubsub,',
+    ],
     ['stages: [{name: a, jobs: [{kind: pub}]}]', '1:27: a job of kind pub needs a subject'],
     ['stages: [{name: a, jobs: [{kind: pub, subject: }]}]', '1:39: subject is empty'],
-    ['stages: [{name: a, jobs: [{kind: pub, subject: b, size: big}]}]', '1:57: size: "big" is not a size; give'],
-    ['stages: [{name: a, jobs: [{kind: pub, subject: b, size: -1}]}]', '1:57: size: "-1" is not a size; give'],
-    ['stages: [{name: a, jobs: [{kind: pub, subject: b, size: [1]}]}]', '1:57: size is one value, not a list'],
-    ['stages: [{name: a, jobs: [{kind: pub, subject: b, size: {a: 1}}]}]', '1:57: size is one value, not a mapping'],
+    [
+      'stages: [{name: a, jobs: [{kind: pub, subject: b, size: big}]}]',
+      '1:57: size: "big" is not a size; give',
+    ],
+    [
+      'stages: [{name: a, jobs: [{kind: pub, subject: b, size: -1}]}]',
+      '1:57: size: "-1" is not a size; give',
+    ],
+    [
+      'stages: [{name: a, jobs: [{kind: pub, subject: b, size: [1]}]}]',
+      '1:57: size is one value, not a list',
+    ],
+    [
+      'stages: [{name: a, jobs: [{kind: pub, subject: b, size: {a: 1}}]}]',
+      '1:57: size is one value, not a mapping',
+    ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, duration: 5}]}]',
       '1:61: duration: "5" is not a duration; give',
     ],
     ['stages: [{name: a, jobs: [{kind: pub, subject: b, clients: 0}]}]', '1:60: clients: '],
-    ['stages: [{name: a, jobs: [{kind: pub, subject: b, create: true}]}]', '1:51: pub has no create; js pub sync, '],
+    [
+      'stages: [{name: a, jobs: [{kind: pub, subject: b, create: true}]}]',
+      '1:51: pub has no create; js pub sync, ',
+    ],
     [
       'stages: [{name: a, jobs: [{kind: js pub sync, subject: b, create: yes}]}]',
       '1:67: create: "yes" is neither true nor false',
@@ -201,7 +245,10 @@ describe('errors', () => {
       'stages: [{name: a, jobs: [{kind: js pub sync, subject: b, storage: disk}]}]',
       '1:68: storage: "disk" is none of memory and file',
     ],
-    [`stages: [{name: a, jobs: [${job}]}, {name: a, jobs: [${job}]}]`, '1:63: two stages are called "a"; give one'],
+    [
+      `stages: [{name: a, jobs: [${job}]}, {name: a, jobs: [${job}]}]`,
+      '1:63: two stages are called "a"; give one',
+    ],
     [
       'stages: [{name: a, jobs: [{name: x, kind: pub, subject: b}, {name: x, kind: pub, subject: b}]}]',
       '1:68: two jobs of this stage are called "x"; give one another name',
@@ -210,25 +257,52 @@ describe('errors', () => {
       'stages: [{name: a, jobs: [{kind: pub, subject: b, rate: 5, throughput: 6}]}]',
       '1:60: rate and throughput are the same; give one of them',
     ],
-    [`stages: [{name: a, sweep: {size: 16}, jobs: [${job}]}]`, '1:34: size is a list, for example [16, 128, 1KiB]'],
+    [
+      `stages: [{name: a, sweep: {size: 16}, jobs: [${job}]}]`,
+      '1:34: size is a list, for example [16, 128, 1KiB]',
+    ],
     [`stages: [{name: a, sweep: {size: []}, jobs: [${job}]}]`, '1:34: size is empty'],
     [`stages: [{name: a, sweep: {size: [1, 1]}, jobs: [${job}]}]`, '1:38: size has 1 twice'],
-    [`stages: [{name: a, sweep: {sise: [1]}, jobs: [${job}]}]`, '1:28: a sweep has no "sise"; did you mean size?'],
-    [`stages: [{name: a, sweep: {size: [1, x]}, jobs: [${job}]}]`, '1:38: size: "x" is not a size; give'],
-    [`stages: [{name: a, sweep: {batch: [1]}, jobs: [${job}]}]`, '1:28: no job of this stage uses batch of the sweep'],
+    [
+      `stages: [{name: a, sweep: {sise: [1]}, jobs: [${job}]}]`,
+      '1:28: a sweep has no "sise"; did you mean size?',
+    ],
+    [
+      `stages: [{name: a, sweep: {size: [1, x]}, jobs: [${job}]}]`,
+      '1:38: size: "x" is not a size; give',
+    ],
+    [
+      `stages: [{name: a, sweep: {batch: [1]}, jobs: [${job}]}]`,
+      '1:28: no job of this stage uses batch of the sweep',
+    ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, size: 1, sweep: {size: [1]}}]}]',
       '1:68: size is both a field and in the sweep of this job; remove one',
     ],
-    [`defaults: {batch: 1}\nstages: [{name: a, jobs: [${job}]}]`, '1:12: no job of this plan uses batch'],
-    [`defaults: {size: x}\nstages: [{name: a, jobs: [${job}]}]`, '1:18: size: "x" is not a size; give'],
+    [
+      `defaults: {batch: 1}\nstages: [{name: a, jobs: [${job}]}]`,
+      '1:12: no job of this plan uses batch',
+    ],
+    [
+      `defaults: {size: x}\nstages: [{name: a, jobs: [${job}]}]`,
+      '1:18: size: "x" is not a size; give',
+    ],
     [
       `stages: [{name: a, sweep: {size: [${Array.from({length: 40}, (_, i) => i)}], clients: [${Array.from({length: 40}, (_, i) => i + 1)}]}, jobs: [${job}]}]`,
       'sweeps produce 1,600 stages, but the maximum is 1,000',
     ],
-    [`name: &a [*a]\nstages: [{name: a, jobs: [${job}]}]`, '1:11: not YAML: this alias contains itself'],
-    [`name: a\nname: b\nstages: [{name: a, jobs: [${job}]}]`, '2:1: not YAML: Map keys must be unique'],
-    [`stages: [{name: a, jobs: [${job}]}]\n---\nname: b`, '2:1: not YAML: there is more than one YAML document'],
+    [
+      `name: &a [*a]\nstages: [{name: a, jobs: [${job}]}]`,
+      '1:11: not YAML: this alias contains itself',
+    ],
+    [
+      `name: a\nname: b\nstages: [{name: a, jobs: [${job}]}]`,
+      '2:1: not YAML: Map keys must be unique',
+    ],
+    [
+      `stages: [{name: a, jobs: [${job}]}]\n---\nname: b`,
+      '2:1: not YAML: there is more than one YAML document',
+    ],
   ])('%s', async (text, fault) => {
     const error = await read(text).then(
       () => expect.fail('it was taken'),
@@ -249,11 +323,9 @@ stages:
       - {kind: pub, subject: b.a}
       - {kind: pub}
 `).catch((thrown) => thrown)
-    expect(error.detail.split('\n').map((line: string) => line.split(':').slice(1, 4).join(':'))).toEqual([
-      '2:18: size',
-      '5:29: clients',
-      '8:9: a job of kind pub needs a subject',
-    ])
+    expect(
+      error.detail.split('\n').map((line: string) => line.split(':').slice(1, 4).join(':')),
+    ).toEqual(['2:18: size', '5:29: clients', '8:9: a job of kind pub needs a subject'])
   })
 })
 
@@ -261,7 +333,11 @@ function rendezvous(jobs: number) {
   let time = 0
   const met: [string, number][] = []
   const place = new Rendezvous(jobs, () => ++time)
-  return {place, met, meet: (name: string) => place.meet(50).then((start) => void met.push([name, start]))}
+  return {
+    place,
+    met,
+    meet: (name: string) => place.meet(50).then((start) => void met.push([name, start])),
+  }
 }
 
 test('jobs start each run together', async () => {
@@ -271,6 +347,7 @@ test('jobs start each run together', async () => {
   expect(met).toEqual([])
   await Promise.all([first, meet('b')])
   await Promise.all([meet('b'), meet('a')])
+
   expect(met).toEqual([
     ['a', 1],
     ['b', 1],
@@ -289,6 +366,7 @@ test('jobs that have left are not waited for', async () => {
   const waiting = [meet('a'), meet('b')]
   place.leave()
   await Promise.all(waiting)
+
   const alone = meet('a')
   place.leave()
   await alone

@@ -28,7 +28,7 @@ describe('shares', () => {
   })
 
   test('are consecutive', () => {
-    for (let messages = 1; messages < 60; messages += 7)
+    for (let messages = 1; messages < 60; messages += 7) {
       for (let clients = 1; clients < 20; clients += 3) {
         let first = 0
         for (const share of shares(planOf('js pub async', {messages, clients}))) {
@@ -38,6 +38,7 @@ describe('shares', () => {
         }
         expect(first).toBe(messages)
       }
+    }
   })
 
   test('include rates, and phases that divide the interval', () => {
@@ -52,7 +53,9 @@ describe('shares', () => {
 })
 
 test('a subscriber expects all messages', () => {
-  expect(shares(planOf('sub', {messages: 10, clients: 3})).map(({count}) => count)).toEqual([10, 10, 10])
+  expect(shares(planOf('sub', {messages: 10, clients: 3})).map(({count}) => count)).toEqual([
+    10, 10, 10,
+  ])
 })
 
 test('a subscriber of pubsub expects no certain number of messages', () => {
@@ -72,13 +75,15 @@ describe('subjects', () => {
   const subjects = 12
   test.each([false, true])('are all used (random: %s)', (random) => {
     const order = subjectOrder(subjects, random)
-    for (const messages of [1, 5, 11, 12, 13, 100])
+    for (const messages of [1, 5, 11, 12, 13, 100]) {
       for (const clients of [1, 2, 5, 7]) {
         const used = new Set<number>()
-        for (const {first, count} of shares(planOf('pub', {messages, clients, subjects})))
+        for (const {first, count} of shares(planOf('pub', {messages, clients, subjects}))) {
           for (let i = first; i < first + count; i++) used.add(order(i))
+        }
         expect(used.size).toBe(Math.min(messages, subjects))
       }
+    }
   })
 
   test('differ between clients without a number of messages', () => {
@@ -99,7 +104,8 @@ describe('subjects', () => {
   })
 
   test('have a reproducible random order', () => {
-    const order = (random: boolean) => Array.from({length: 100}, (_, i) => subjectOrder(100, random)(i))
+    const order = (random: boolean) =>
+      Array.from({length: 100}, (_, i) => subjectOrder(100, random)(i))
     expect(order(true)).toEqual(order(true))
     expect(order(true)).not.toEqual(order(false))
     expect([...order(true)].sort((a, b) => a - b)).toEqual(order(false))
@@ -141,6 +147,7 @@ test('an abort ends current and later waits', async () => {
     whenAborted(controller.signal),
   ]
   controller.abort()
+
   const late = [sleep(1e9, controller.signal), whenAborted(controller.signal)]
   await expect(Promise.all([...waiting, ...late])).resolves.toHaveLength(5)
 })

@@ -16,10 +16,17 @@ test.each([
 test('patterns match the same names as regular expressions', () => {
   const random = seeded(1)
   const text = (letters: string, length: number) =>
-    Array.from({length: Math.floor(random() * length)}, () => letters[Math.floor(random() * letters.length)]).join('')
+    Array.from(
+      {length: Math.floor(random() * length)},
+      () => letters[Math.floor(random() * letters.length)],
+    ).join('')
+
   for (let i = 0; i < 20_000; i++) {
-    const [pattern, name] = [text('AB*?', 6), text('AB', 8)]
-    const expected = new RegExp(`^${pattern.replaceAll('*', '.*').replaceAll('?', '.')}$`).test(name)
+    const pattern = text('AB*?', 6)
+    const name = text('AB', 8)
+    const expected = new RegExp(`^${pattern.replaceAll('*', '.*').replaceAll('?', '.')}$`).test(
+      name,
+    )
     expect(matches(pattern, name), `${pattern} ${name}`).toBe(expected)
   }
 })

@@ -20,19 +20,32 @@ const BRANCH = /^(boolean|int|long|float|double|string|bytes|array|map|shop\.T\d
 function unwrap(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(unwrap)
-  const entries = Object.entries(value).map(([key, member]): [string, unknown] => [key, unwrap(member)])
+
+  const entries = Object.entries(value).map(([key, member]): [string, unknown] => [
+    key,
+    unwrap(member),
+  ])
   const [first] = entries
-  return entries.length === 1 && first && BRANCH.test(first[0]) ? first[1] : Object.fromEntries(entries)
+  return entries.length === 1 && first && BRANCH.test(first[0])
+    ? first[1]
+    : Object.fromEntries(entries)
 }
 
 /** Whether each part of a given value is in one of the forms in which it was read. */
 function isAmong(given: unknown, forms: unknown[]): boolean {
   if (typeof given !== 'object' || given === null) {
-    const asNumber = (value: unknown) => (typeof value === 'string' ? normalizeNumber(value.replace(/^#/, '')) : value)
+    const asNumber = (value: unknown) =>
+      typeof value === 'string' ? normalizeNumber(value.replace(/^#/, '')) : value
     return forms.some((form) => asNumber(form) === asNumber(given))
   }
-  const objects = forms.filter((form) => typeof form === 'object' && form !== null) as Record<string, unknown>[]
-  const hasKeys = objects.some((form) => String(Object.keys(form).sort()) === String(Object.keys(given).sort()))
+
+  const objects = forms.filter((form) => typeof form === 'object' && form !== null) as Record<
+    string,
+    unknown
+  >[]
+  const hasKeys = objects.some(
+    (form) => String(Object.keys(form).sort()) === String(Object.keys(given).sort()),
+  )
   const readAll = (key: string) => objects.map((form) => form[key])
   return hasKeys && Object.entries(given).every(([key, member]) => isAmong(member, readAll(key)))
 }
@@ -51,7 +64,17 @@ const OTHER_VALUES = [
     '{"int":"7"}',
     '{"f0":1,"f9":2}',
   ],
-  ...['"two words!"', '"A"', '"a"', '"AAE=="', '"AAAA"', '"1.005"', '"NaN"', '"2026-02-30"', '"\\ud800"'],
+  ...[
+    '"two words!"',
+    '"A"',
+    '"a"',
+    '"AAE=="',
+    '"AAAA"',
+    '"1.005"',
+    '"NaN"',
+    '"2026-02-30"',
+    '"\\ud800"',
+  ],
   '"2026-01-01T00:00:00.000001Z"',
 ]
 
@@ -70,25 +93,38 @@ test('what is encoded is what was given, or an error', () => {
 
     for (let j = 0; j < 20; j++) {
       const replace = (token: string) =>
-        token.endsWith(':') || random.below(3) > 0 ? token : String(OTHER_VALUES[random.below(OTHER_VALUES.length)])
-      const given = decode(codec, write()).replace(/"(?:[^"\\]|\\.)*":?|-?\d[\d.e+-]*|null|true|\[\]|\{\}/g, replace)
+        token.endsWith(':') || random.below(3) > 0
+          ? token
+          : String(OTHER_VALUES[random.below(OTHER_VALUES.length)])
+      const given = decode(codec, write()).replace(
+        /"(?:[^"\\]|\\.)*":?|-?\d[\d.e+-]*|null|true|\[\]|\{\}/g,
+        replace,
+      )
 
       let body: Buffer
       try {
         body = encode(codec, given)
       } catch (error) {
-        expect((error as Error).message).toMatch(/ is wrong| is missing| is not a field| fits |surrogate/)
+        expect((error as Error).message).toMatch(
+          / is wrong| is missing| is not a field| fits |surrogate/,
+        )
         counts.refused++
         continue
       }
+
       counts.encoded++
       const forms = [decode(codec, body), decode(withoutLogicalTypes, body)]
       const [value, ...read] = [given, ...forms].map((json) => unwrap(parseExactly(json)))
+
       // A local time is given as text, and printed as a number.
       const isLocal = JSON.stringify(schema).includes('local-') && given.includes('2026-01-01')
-      expect(isLocal || isAmong(value, read), `${JSON.stringify(schema)}: ${given} became ${forms[0]}`).toBe(true)
+      expect(
+        isLocal || isAmong(value, read),
+        `${JSON.stringify(schema)}: ${given} became ${forms[0]}`,
+      ).toBe(true)
     }
   }
+
   expect(Math.min(counts.encoded, counts.refused)).toBeGreaterThan(1000)
 })
 
@@ -102,12 +138,19 @@ const long = avsc.types.LongType.__with({
   compare: () => 0,
 })
 
-/** How another implementation reads a body, with the branches of unions, except for those of numbers. */
+/**
+ * How another implementation reads a body, with the branches of unions, except for those of
+ * numbers.
+ */
 function readWithAvsc(schema: unknown): (body: Buffer) => unknown {
-  const plain = JSON.stringify(schema).replace(/\{"type":"long","logicalType":"[\w-]+"\}/g, '"long"')
+  const plain = JSON.stringify(schema).replace(
+    /\{"type":"long","logicalType":"[\w-]+"\}/g,
+    '"long"',
+  )
   const type = avsc.Type.forSchema(JSON.parse(plain), {wrapUnions: true, registry: {long}})
   const isNumber = (key: string) => /^(int|long|float|double)$/.test(key)
-  const simplify = (_: string, value: unknown) => (value && Object.keys(value).some(isNumber) ? 'number' : value)
+  const simplify = (_: string, value: unknown) =>
+    value && Object.keys(value).some(isNumber) ? 'number' : value
   return (body) => JSON.stringify(type.fromBuffer(body), simplify)
 }
 
@@ -132,12 +175,14 @@ test('damaged bodies are refused, or are values that can be encoded', () => {
   const random = generator(13)
   const createType = createRandomTypes(random)
   let decoded = 0
+
   for (let i = 0; i < 300; i++) {
     const {schema, write} = createType(3)
     const codec = openAvroSchema(folder, schema)
     for (let j = 0; j < 10; j++) {
       const body = write()
       body[random.below(body.length || 1)] = random.below(256)
+
       const notes: string[] = []
       let printed: string
       try {
@@ -146,9 +191,11 @@ test('damaged bodies are refused, or are values that can be encoded', () => {
         expect((error as Error).name).toBe('Error')
         continue
       }
+
       decoded++
       if (notes.length === 0) expect(decode(codec, encode(codec, printed))).toBe(printed)
     }
   }
+
   expect(decoded).toBeGreaterThan(500)
 })

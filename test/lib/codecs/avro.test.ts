@@ -5,7 +5,14 @@ import snappy from 'snappyjs'
 import {describe, expect, test} from 'vitest'
 import {openAvro, schemalessAvro} from '../../../src/lib/codecs/formats/avro.ts'
 import type {ValueType} from '../../../src/lib/expression/types.ts'
-import {avroContainer, avroLong, decode, encode, fromHex, openAvroSchema} from '../../support/fixtures/codecs.ts'
+import {
+  avroContainer,
+  avroLong,
+  decode,
+  encode,
+  fromHex,
+  openAvroSchema,
+} from '../../support/fixtures/codecs.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 
 const folder = temporaryFolder()
@@ -21,7 +28,10 @@ const fixed = (size: number, more?: object) => ({type: 'fixed', name: 'F', size,
 
 const MONEY = logical('bytes', 'decimal', {precision: 4, scale: 2})
 const MILLIS = logical('long', 'timestamp-millis')
-const EVENTS = [record('shop.Paid', {id: 'int'}), record('shop.Sent', {id: 'int', to: ['null', 'string']})]
+const EVENTS = [
+  record('shop.Paid', {id: 'int'}),
+  record('shop.Sent', {id: 'int', to: ['null', 'string']}),
+]
 const UUID = '123e4567-e89b-12d3-a456-426614174000'
 
 describe('values', () => {
@@ -50,7 +60,11 @@ describe('values', () => {
     [EVENTS, '{"Sent":{"id":1,"to":null}}', '{"shop.Sent":{"id":1,"to":null}}'],
     [MONEY, '-1.5', '"-1.50"'],
     [MONEY, '"99.990"', '"99.99"'],
-    [logical('bytes', 'decimal', {precision: 30, scale: 17}), '0.10000000000000001', '"0.10000000000000001"'],
+    [
+      logical('bytes', 'decimal', {precision: 30, scale: 17}),
+      '0.10000000000000001',
+      '"0.10000000000000001"',
+    ],
     [MILLIS, '1767225600000', '"2026-01-01T00:00:00Z"'],
     [MILLIS, '"2026-01-01T01:00:00.5+01:00"', '"2026-01-01T00:00:00.500Z"'],
     [MILLIS, '9223372036854775807'],
@@ -60,7 +74,11 @@ describe('values', () => {
     [logical('long', 'local-timestamp-millis'), '"2026-01-01T00:00:00"', '1767225600000'],
     [logical('string', 'uuid'), `"${UUID}"`],
     [fixed(16, {logicalType: 'uuid'}), `"${UUID}"`, '"Ej5FZ+ibEtOkVkJmFBdAAA=="'],
-    [fixed(12, {logicalType: 'duration'}), '{"months":1,"days":2,"milliseconds":3}', '"AQAAAAIAAAADAAAA"'],
+    [
+      fixed(12, {logicalType: 'duration'}),
+      '{"months":1,"days":2,"milliseconds":3}',
+      '"AQAAAAIAAAADAAAA"',
+    ],
     [record('R', {['__proto__']: 'int', constructor: 'int'}), '{"__proto__":1,"constructor":2}'],
   ])('%j accepts %s', (schema, given, printed = given) => {
     const codec = open(schema)
@@ -80,8 +98,16 @@ describe('values', () => {
     [{type: 'enum', name: 'E', symbols: ['A', 'B']}, '"C"', 'write one of A, B'],
     [['null', 'string'], '17', 'its type is null or string'],
     [['null', 'string'], '{"string":17}', 'string is wrong'],
-    [['null', record('To', {city: 'string'})], '{"ctiy":"Oslo"}', 'ctiy is not a field of To, which has city'],
-    [[record('A', {id: 'int'}), record('B', {id: 'int'})], '{"id":1}', 'fits A and B: write {"A": …}'],
+    [
+      ['null', record('To', {city: 'string'})],
+      '{"ctiy":"Oslo"}',
+      'ctiy is not a field of To, which has city',
+    ],
+    [
+      [record('A', {id: 'int'}), record('B', {id: 'int'})],
+      '{"id":1}',
+      'fits A and B: write {"A": …}',
+    ],
     [record('R', {toString: ['null', 'int']}), '{}', 'toString is missing'],
     [{type: 'array', items: {type: 'map', values: 'int'}}, '[{}, {"a": []}]', '1.a is wrong'],
     [MONEY, '"100.00"', 'at most 2 digits before the point and 2 after it'],
@@ -89,7 +115,11 @@ describe('values', () => {
     [MONEY, '"free"', 'at most 2 digits'],
     [MILLIS, '"2026-01-01T00:00:00.0001Z"', 'timestamp-millis'],
     [logical('long', 'timestamp-nanos'), '"2300-01-01"', 'out of range'],
-    [logical('long', 'local-timestamp-millis'), '"2026-01-01T00:00:00+01:00"', 'local-timestamp-millis'],
+    [
+      logical('long', 'local-timestamp-millis'),
+      '"2026-01-01T00:00:00+01:00"',
+      'local-timestamp-millis',
+    ],
     [logical('string', 'uuid'), '"17"', 'its type is uuid'],
   ])('%j refuses %s', (schema, given, error) => {
     expect(() => encode(open(schema), given)).toThrow(error)
@@ -132,7 +162,9 @@ describe('values', () => {
 
   test('blocks with a size are read, and repeated keys reported', () => {
     const notes: string[] = []
-    expect(decode(open({type: 'map', values: 'int'}), '01 06 026102 02 026104 00', notes)).toBe('{"a":2}')
+    expect(decode(open({type: 'map', values: 'int'}), '01 06 026102 02 026104 00', notes)).toBe(
+      '{"a":2}',
+    )
     expect(notes).toEqual([expect.stringContaining('a key twice')])
   })
 
@@ -146,6 +178,7 @@ describe('values', () => {
       {name: 'pi', type: 'float', default: Math.PI},
       {name: 'wrong', type: 'string', default: null},
     ]
+
     const codec = open({type: 'record', name: 'R', fields})
     expect(decode(codec, encode(codec, '{"wrong":"a"}'))).toBe(
       '{"note":null,"raw":"/w==","total":"0.01","at":"1970-01-01T00:00:00Z","id":9007199254740993,"pi":3.1415927,"wrong":"a"}',
@@ -162,19 +195,28 @@ describe('values', () => {
 })
 
 describe('headers and files', () => {
-  const schema = record('shop.Order', {id: 'long', at: MILLIS, next: ['null', 'Order'], tag: fixed(0)})
+  const schema = record('shop.Order', {
+    id: 'long',
+    at: MILLIS,
+    next: ['null', 'Order'],
+    tag: fixed(0),
+  })
   const value = fromHex('22 00 00')
   const printed = '{"id":17,"at":"1970-01-01T00:00:00Z","next":null,"tag":""}'
 
   test('a single object needs the fingerprint of the schema', () => {
     expect(decode(open('int'), 'c301 8f5c393f1ad57572 02')).toBe('1')
-    expect(() => decode(open('long'), 'c301 8f5c393f1ad57572 02')).toThrow('single object of another schema')
+    expect(() => decode(open('long'), 'c301 8f5c393f1ad57572 02')).toThrow(
+      'single object of another schema',
+    )
     expect(decode(open(schema), `c301 f9363f22bf303496 ${value.toString('hex')}`)).toBe(printed)
   })
 
   test('the header of Confluent is skipped', () => {
     expect(decode(open(schema), '00 000186a1 220000')).toBe(printed)
-    expect(() => decode(open(schema), '00 00000007 2200')).toThrow('after a header of Confluent for schema 7, it ends')
+    expect(() => decode(open(schema), '00 00000007 2200')).toThrow(
+      'after a header of Confluent for schema 7, it ends',
+    )
   })
 
   test('a plain value that begins like a header is read as it is', () => {
@@ -182,9 +224,12 @@ describe('headers and files', () => {
       const body = Buffer.concat([fromHex(start), Buffer.alloc(12)]).subarray(0, 12)
       expect(decode(open(fixed(12)), body)).toBe(`"${body.toString('base64')}"`)
     }
+
     const notes: string[] = []
     const both = open(record('R', {a: 'int', b: 'int', c: 'int', d: 'int', e: 'bytes'}))
-    expect(decode(both, '00 0000000a 0202020200', notes)).toBe('{"a":0,"b":0,"c":0,"d":0,"e":"AgICAgA="}')
+    expect(decode(both, '00 0000000a 0202020200', notes)).toBe(
+      '{"a":0,"b":0,"c":0,"d":0,"e":"AgICAgA="}',
+    )
     expect(notes).toEqual([expect.stringContaining('could begin with a header of Confluent')])
   })
 
@@ -200,7 +245,9 @@ describe('headers and files', () => {
     const body = avroContainer(schema, Array(2).fill([1, block]), name)
     expect(decode(schemalessAvro, body)).toBe(`[${printed},${printed}]`)
     expect(decode(open('string'), body)).toBe(`[${printed},${printed}]`)
-    expect(() => decode(schemalessAvro, body.subarray(0, -1))).toThrow('container file, but it ends too early')
+    expect(() => decode(schemalessAvro, body.subarray(0, -1))).toThrow(
+      'container file, but it ends too early',
+    )
   })
 
   test('damaged container files are refused', () => {
@@ -228,6 +275,7 @@ describe('schemas', () => {
     }
     return (name) => join(root, name)
   }
+
   const order = record('shop.Order', {to: 'Address'})
   const address = (field: string) => record('shop.Address', {[field]: 'string'})
 
@@ -247,7 +295,9 @@ describe('schemas', () => {
     expect(read('near/order.avsc', undefined, 'far')).toBe('{"to":{"city":"a"}}')
     expect(read('near/order.avsc', undefined, 'far/types/address.avsc')).toBe('{"to":{"town":"a"}}')
     expect(read('near/common.avsc', 'Address')).toBe('{"city":"a"}')
-    expect(read('far/orders/order.avsc', undefined, 'far/types/other.proto', 'far')).toBe('{"to":{"town":"a"}}')
+    expect(read('far/orders/order.avsc', undefined, 'far/types/other.proto', 'far')).toBe(
+      '{"to":{"town":"a"}}',
+    )
     expect(read('far', 'shop.Order')).toBe('{"to":{"town":"a"}}')
     expect(read('far/types')).toBe('{"town":"a"}')
 
@@ -259,7 +309,10 @@ describe('schemas', () => {
 
   test.each<[string, unknown]>([
     ['a type before its definition', record('shop.Order', {to: 'Address', from: address('city')})],
-    ['a repeated definition', record('shop.Order', {to: address('city'), from: {...address('city'), doc: 'Again'}})],
+    [
+      'a repeated definition',
+      record('shop.Order', {to: address('city'), from: {...address('city'), doc: 'Again'}}),
+    ],
     ['nested types', record('shop.Order', {to: {type: address('city')}, from: {type: 'Address'}})],
     [
       'a type without a namespace',
@@ -286,8 +339,11 @@ describe('schemas', () => {
 
   test('filters get the types of the fields', () => {
     const state = {type: 'enum', name: 'State', symbols: ['PAID']}
-    const {type} = open(record('R', {total: MONEY, at: MILLIS, state, next: ['null', 'R'], event: EVENTS}))
-    const listFields = (object?: ValueType) => (object?.kind === 'object' ? Object.fromEntries(object.fields()) : {})
+    const {type} = open(
+      record('R', {total: MONEY, at: MILLIS, state, next: ['null', 'R'], event: EVENTS}),
+    )
+    const listFields = (object?: ValueType) =>
+      object?.kind === 'object' ? Object.fromEntries(object.fields()) : {}
 
     const {event, ...others} = listFields(type)
     expect(others).toEqual({

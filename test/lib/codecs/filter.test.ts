@@ -45,10 +45,23 @@ const FIELDS = {
     paths: ['decoded.weight'],
     hasOrder: true,
     wrong: ['"heavy"'],
-    choices: [choice(0, '0', '0.0'), choice(0.1, '0.1'), choice(0.3, '0.3', '0.1 + 0.2'), choice(19.99, '19.99')],
+    choices: [
+      choice(0, '0', '0.0'),
+      choice(0.1, '0.1'),
+      choice(0.3, '0.3', '0.1 + 0.2'),
+      choice(19.99, '19.99'),
+    ],
   },
-  sent: {paths: ['decoded.sent'], wrong: ['"yes"', '1'], choices: [choice(false, 'false'), choice(true, 'true')]},
-  state: {paths: ['decoded.state'], wrong: ['1'], choices: [choice('OPEN', '"OPEN"'), choice('PAID', '"PAID"')]},
+  sent: {
+    paths: ['decoded.sent'],
+    wrong: ['"yes"', '1'],
+    choices: [choice(false, 'false'), choice(true, 'true')],
+  },
+  state: {
+    paths: ['decoded.state'],
+    wrong: ['1'],
+    choices: [choice('OPEN', '"OPEN"'), choice('PAID', '"PAID"')],
+  },
   at: {
     paths: ['decoded.at'],
     hasOrder: true,
@@ -82,8 +95,16 @@ async function checkFormat(
       data: codec?.encode({...body, items: [{count}]}) ?? new Uint8Array(),
     }))
     return (source, warn) => {
-      const filter = new MessageFilter(source, {decoder, warn, fields: MESSAGE_FIELDS, isStrict: true})
-      const selected = messages.flatMap((message, i) => (filter.matches(new MessageScope(message)) ? [i] : []))
+      const filter = new MessageFilter(source, {
+        decoder,
+        warn,
+        fields: MESSAGE_FIELDS,
+        isStrict: true,
+      })
+
+      const selected = messages.flatMap((message, i) =>
+        filter.matches(new MessageScope(message)) ? [i] : [],
+      )
       filter.finish()
       return selected
     }
@@ -94,7 +115,11 @@ test.each(['json', 'msgpack', 'cbor'])(
   'a filter of %s gives the answer that its author meant, or an error',
   async (decode) => {
     const codecs = await loadCodecs((name) => name === decode)
-    await checkFormat(codecs.get(decode), await Decoder.open({decode, form: 'raw', warn() {}}), FIELDS)
+    await checkFormat(
+      codecs.get(decode),
+      await Decoder.open({decode, form: 'raw', warn() {}}),
+      FIELDS,
+    )
   },
 )
 
@@ -119,6 +144,7 @@ test('a filter of protobuf gives the answer that its author meant, or an error',
       google.protobuf.Timestamp at = 6; repeated Item items = 7;
     }`,
   )
+
   const order_id = {...FIELDS.order_id, paths: ['decoded.order_id', 'decoded.orderId']}
   const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})
   await checkFormat(await openProtobuf(path), decoder, {...FIELDS, order_id, state: STATE})
@@ -132,8 +158,12 @@ test('a filter of avro gives the answer that its author meant, or an error', asy
     sent: 'boolean',
     state: {type: 'enum', name: 'State', symbols: ['OPEN', 'PAID']},
     at: {type: 'long', logicalType: 'timestamp-millis'},
-    items: {type: 'array', items: {type: 'record', name: 'Item', fields: [{name: 'count', type: 'int'}]}},
+    items: {
+      type: 'array',
+      items: {type: 'record', name: 'Item', fields: [{name: 'count', type: 'int'}]},
+    },
   }
+
   const fields = Object.entries(types).map(([name, type]) => ({name, type}))
   const path = writeSchema('order.avsc', JSON.stringify({type: 'record', name: 'Order', fields}))
   const decoder = await Decoder.open({schema: [path], form: 'raw', warn() {}})

@@ -15,7 +15,8 @@ const file = (name: string, text: string) => {
   writeFileSync(join(folder, name), text)
   return join(folder, name)
 }
-const decode = (codec: typeof cbor, hex: string) => toJson(codec.decode(Buffer.from(hex.replaceAll(' ', ''), 'hex')))
+const decode = (codec: typeof cbor, hex: string) =>
+  toJson(codec.decode(Buffer.from(hex.replaceAll(' ', ''), 'hex')))
 
 const PROTO = `
 syntax = "proto3";
@@ -54,14 +55,21 @@ describe('formats', () => {
     const random = generator(1)
     for (let i = 0; i < 300; i++) {
       const value = random.value(4)
-      expect(toJson(codec.decode(Buffer.from(encodeJson(toJson(value), codec))))).toBe(toJson(value))
+      expect(toJson(codec.decode(Buffer.from(encodeJson(toJson(value), codec))))).toBe(
+        toJson(value),
+      )
     }
   })
 
   test('protobuf and avro: random values stay the same', async () => {
-    const protobuf = (await Schemas.open({schema: [`${file('order.proto', PROTO)}:Order`]})).find({subject: 'a'})!
-    const avro = (await Schemas.open({schema: [file('order.avsc', JSON.stringify(AVRO))]})).find({subject: 'a'})!
+    const protobuf = (await Schemas.open({schema: [`${file('order.proto', PROTO)}:Order`]})).find({
+      subject: 'a',
+    })!
+    const avro = (await Schemas.open({schema: [file('order.avsc', JSON.stringify(AVRO))]})).find({
+      subject: 'a',
+    })!
     const random = generator(2)
+
     const order = (depth: number): Record<string, unknown> => ({
       id: random.integer(),
       price: random.number(),
@@ -70,6 +78,7 @@ describe('formats', () => {
       parts: Array.from({length: depth && random.below(3)}, () => order(depth - 1)),
       notes: {1: random.bytes(2).toString('base64')},
     })
+
     for (let i = 0; i < 200; i++) {
       const value = order(2)
       expect(toJson(avro.decode(Buffer.from(avro.encode(value))))).toBe(toJson(value))
@@ -80,13 +89,22 @@ describe('formats', () => {
 
   test('bytes, times, large numbers, NaN and keys keep their value in JSON', () => {
     expect(
-      decode(cbor, 'a5 01 42ff00 6162 c11a514b67b0 6163 f97e00 6164 1bffffffffffffffff 6165 c249010000000000000000'),
-    ).toBe('{"1":"/wA=","b":"2013-03-21T20:04:00.000Z","c":"NaN","d":18446744073709551615,"e":18446744073709551616}')
+      decode(
+        cbor,
+        'a5 01 42ff00 6162 c11a514b67b0 6163 f97e00 6164 1bffffffffffffffff 6165 c249010000000000000000',
+      ),
+    ).toBe(
+      '{"1":"/wA=","b":"2013-03-21T20:04:00.000Z","c":"NaN","d":18446744073709551615,"e":18446744073709551616}',
+    )
     expect(decode(cbor, 'd820 6161')).toBe('{"tag":32,"contents":"a"}')
     expect(decode(cbor, 'a1 695f5f70726f746f5f5f 01')).toBe('{"__proto__":1}')
-    expect(decode(msgpack, '84 01 c402ff00 a162 d6ff514b67b0 a163 cb7ff8000000000000 a164 cfffffffffffffffff')).toBe(
-      '{"1":"/wA=","b":"2013-03-21T20:04:00Z","c":"NaN","d":18446744073709551615}',
-    )
+
+    expect(
+      decode(
+        msgpack,
+        '84 01 c402ff00 a162 d6ff514b67b0 a163 cb7ff8000000000000 a164 cfffffffffffffffff',
+      ),
+    ).toBe('{"1":"/wA=","b":"2013-03-21T20:04:00Z","c":"NaN","d":18446744073709551615}')
     expect(decode(msgpack, 'd7ff 00000004514b67b0')).toBe('"2013-03-21T20:04:00.000000001Z"')
     expect(decode(msgpack, 'd4 05 07')).toBe('{"type":5,"data":"Bw=="}')
   })
@@ -95,7 +113,9 @@ describe('formats', () => {
     expect(decode(cbor, '9f 7f 6161 62c3a9 ff 5f 41ff 4100 ff 7f ff 1bffffffffffffffff ff')).toBe(
       '["aé","/wA=","",18446744073709551615]',
     )
-    for (const wrong of ['7f 6161', '7f 4161 ff', '5f 5f 41ff ff ff']) expect(() => decode(cbor, wrong)).toThrow()
+    for (const wrong of ['7f 6161', '7f 4161 ff', '5f 5f 41ff ff ff']) {
+      expect(() => decode(cbor, wrong)).toThrow()
+    }
   })
 
   test('avro: times and decimals are text', async () => {
@@ -104,11 +124,16 @@ describe('formats', () => {
       {name: 'micros', type: {type: 'long', logicalType: 'timestamp-micros'}},
       {name: 'day', type: {type: 'int', logicalType: 'date'}},
       {name: 'total', type: {type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2}},
-      {name: 'maybe', type: ['null', {type: 'fixed', name: 'F', size: 4, logicalType: 'decimal', precision: 9}]},
+      {
+        name: 'maybe',
+        type: ['null', {type: 'fixed', name: 'F', size: 4, logicalType: 'decimal', precision: 9}],
+      },
     ]
+
     const schema = file('times.avsc', JSON.stringify({type: 'record', name: 'Times', fields}))
     const avro = (await Schemas.open({schema: [schema]})).find({subject: 'a'})!
     const random = generator(5)
+
     for (let i = 0; i < 300; i++) {
       const time = new Date((random.below(2e9) - 1e9) * 1001).toISOString().replace('.000Z', 'Z')
       const value = {
@@ -120,7 +145,10 @@ describe('formats', () => {
       }
       expect(avro.decode(Buffer.from(avro.encode(value)))).toEqual(value)
     }
-    expect(() => avro.encode({millis: '2026-01-01T00:00:00.0001Z'})).toThrow('millis is wrong, its type is timestamp-')
+
+    expect(() => avro.encode({millis: '2026-01-01T00:00:00.0001Z'})).toThrow(
+      'millis is wrong, its type is timestamp-',
+    )
     expect(() => avro.encode({millis: '2026-01-01'})).toThrow('micros is missing')
   })
 
@@ -132,8 +160,13 @@ describe('formats', () => {
 
 describe('schemas', () => {
   test('belong to subjects', async () => {
-    const path = file('one.proto', 'syntax = "proto3"; message One { int32 a = 1; message Inner {} }')
-    const schemas = await Schemas.open({schema: [`orders.>=${path}`, `x.*=${file('x.avsc', '"string"')}`]})
+    const path = file(
+      'one.proto',
+      'syntax = "proto3"; message One { int32 a = 1; message Inner {} }',
+    )
+    const schemas = await Schemas.open({
+      schema: [`orders.>=${path}`, `x.*=${file('x.avsc', '"string"')}`],
+    })
     expect(schemas.find({subject: 'orders.new'})?.decode(Buffer.from([8, 1]))).toEqual({a: 1})
     expect(schemas.find({subject: 'orders.new'}, 'avro')).toBeUndefined()
     expect(schemas.find({subject: 'x.y'})?.decode(Buffer.from('\x02a'))).toBe('a')
@@ -147,12 +180,19 @@ describe('schemas', () => {
       'all/shop/a.proto',
       'syntax="proto3"; package shop; import "shop/b.proto"; import "google/api/annotations.proto"; message A { B b = 1; }',
     )
-    file('all/shop/b.proto', '\ufeffsyntax="proto3";\r\npackage shop;\r\nmessage B { int32 c = 1; }\r\n')
+    file(
+      'all/shop/b.proto',
+      '\ufeffsyntax="proto3";\r\npackage shop;\r\nmessage B { int32 c = 1; }\r\n',
+    )
+
     for (const path of ['all/shop/a.proto', 'all/shop/a.proto:A', 'all:shop.A', 'all:A']) {
       const codec = (await Schemas.open({schema: [join(folder, path)]})).find({subject: 'a'})!
       expect(codec.decode(Buffer.from([10, 2, 8, 7]))).toEqual({b: {c: 7}})
     }
-    await expect(Schemas.open({schema: [join(folder, 'all')]})).rejects.toThrow('needs the name of a message')
+
+    await expect(Schemas.open({schema: [join(folder, 'all')]})).rejects.toThrow(
+      'needs the name of a message',
+    )
   })
 
   test('a descriptor set of protoc works too', async () => {
@@ -161,7 +201,10 @@ describe('schemas', () => {
     const {root} = protobuf.parse('syntax="proto3"; package shop; message A { int64 b = 1; }')
     const set = (root as unknown as {toDescriptor(edition: string): object}).toDescriptor('proto3')
     writeFileSync(join(folder, 'shop.binpb'), descriptor.FileDescriptorSet.encode(set).finish())
-    const codec = (await Schemas.open({schema: [`${join(folder, 'shop.binpb')}:shop.A`]})).find({subject: 'a'})!
+
+    const codec = (await Schemas.open({schema: [`${join(folder, 'shop.binpb')}:shop.A`]})).find({
+      subject: 'a',
+    })!
     expect(codec.decode(Buffer.from([8, 7]))).toEqual({b: '7'})
   })
 })

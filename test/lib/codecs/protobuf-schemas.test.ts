@@ -18,6 +18,7 @@ describe('imports', () => {
     'broken.proto': 'message {',
     'copy/id.proto': ID,
   })
+
   const order = join(folder, 'api/shop/order.proto')
 
   test('are found anywhere in a folder, even next to broken files and copies', async () => {
@@ -29,13 +30,18 @@ describe('imports', () => {
   test('are found in the import paths, like the file itself', async () => {
     const importPaths = [join(folder, 'api'), join(folder, 'types')]
     expect(decode(await openProtobuf(order, undefined, {importPaths}))).toEqual({id: {n: 1}})
-    expect(decode(await openProtobuf('shop/order.proto', undefined, {importPaths}))).toEqual({id: {n: 1}})
-    await expect(openProtobuf(order, undefined, {importPaths: [order]})).rejects.toThrow(/--import-path.*not a folder/)
+    expect(decode(await openProtobuf('shop/order.proto', undefined, {importPaths}))).toEqual({
+      id: {n: 1},
+    })
+    await expect(openProtobuf(order, undefined, {importPaths: [order]})).rejects.toThrow(
+      /--import-path.*not a folder/,
+    )
   })
 
   test('are named if the message needs them', async () => {
     await expect(openProtobuf(order)).rejects.toMatchObject({
-      message: '--schema: the field shop.Order.id needs the type base.Id, but the import base/id.proto was not found',
+      message:
+        '--schema: the field shop.Order.id needs the type base.Id, but the import base/id.proto was not found',
       hint: expect.stringMatching(/--import-path.*descriptor set/),
       exitCode: 2,
     })
@@ -66,7 +72,8 @@ describe('imports', () => {
 })
 
 describe('files', () => {
-  const text = '\ufeff// é\r\nsyntax = "proto3";\r\npackage google.shop;\r\nmessage A { int32 n = 1; }\r\n'
+  const text =
+    '\ufeff// é\r\nsyntax = "proto3";\r\npackage google.shop;\r\nmessage A { int32 n = 1; }\r\n'
 
   test.each([
     ['UTF-8', Buffer.from(text)],
@@ -77,7 +84,8 @@ describe('files', () => {
   })
 
   test('errors have the line in the original text', async () => {
-    const wrong = 'syntax = "proto2"; /*\n*/ option (a) = {\n};\nmessage A { optional group G = 1\n{\n}\n wrong }'
+    const wrong =
+      'syntax = "proto2"; /*\n*/ option (a) = {\n};\nmessage A { optional group G = 1\n{\n}\n wrong }'
     await expect(openFile(wrong)).rejects.toThrow('line 7')
   })
 
@@ -108,7 +116,9 @@ describe('choosing the type later', () => {
     const codec = await openProtobuf(folder, undefined, {mayChooseLater: true})
     expect(() => decode(codec)).toThrow('known: shop.Paid, shop.Sent')
     expect(() => codec.encode({})).toThrow('needs the name of a message')
-    await expect(openProtobuf(folder, 'Nope', {mayChooseLater: true})).rejects.toThrow('has no message Nope')
+    await expect(openProtobuf(folder, 'Nope', {mayChooseLater: true})).rejects.toThrow(
+      'has no message Nope',
+    )
   })
 
   test('withType finds the other messages', async () => {
@@ -117,6 +127,9 @@ describe('choosing the type later', () => {
     expect(decode(codec.withType?.('type.googleapis.com/shop.Sent'), '0801')).toEqual({fast: true})
     expect(codec.withType?.('Paid')).toBe(codec.withType?.('shop.Paid'))
     expect(codec.withType?.('other.Paid')).toBeUndefined()
-    for (const name of ['Outer', 'Inner']) expect(() => decode(codec.withType?.(name))).toThrow('missing.proto')
+
+    for (const name of ['Outer', 'Inner']) {
+      expect(() => decode(codec.withType?.(name))).toThrow('missing.proto')
+    }
   })
 })

@@ -28,32 +28,57 @@ describe('values', () => {
   test.each<[Name, string, string]>([
     ['All', '{"i32":-1}', '08 ffffffffffffffffff01'],
     ['All', '{"i64":"-9223372036854775808"}', '10 80808080808080808001'],
-    ['All', '{"u32":4294967295,"u64":"18446744073709551615"}', '18 ffffffff0f 20 ffffffffffffffffff01'],
+    [
+      'All',
+      '{"u32":4294967295,"u64":"18446744073709551615"}',
+      '18 ffffffff0f 20 ffffffffffffffffff01',
+    ],
     ['All', '{"s32":-2,"s64":"-9223372036854775808"}', '28 03 30 ffffffffffffffffff01'],
     ['All', '{"float":0.1,"double":"NaN"}', '3d cdcccc3d 41 000000000000f87f'],
     ['All', '{"floats":[3.4028235e+38,1e-45,"-Infinity"]}', 'd201 0c ffff7f7f 01000000 000080ff'],
     ['All', '{"state":7}', '60 07'],
-    ['All', '{"byName":{"__proto__":{}},"byFlag":{"false":""}}', 'a2010d 0a095f5f70726f746f5f5f 1200 b20104 0800 1200'],
+    [
+      'All',
+      '{"byName":{"__proto__":{}},"byFlag":{"false":""}}',
+      'a2010d 0a095f5f70726f746f5f5f 1200 b20104 0800 1200',
+    ],
     ['All', '{"count":0,"maybe":0}', 'c001 00 c801 00'],
     ['All', '{"at":"1969-12-31T23:59:59.500Z"}', 'e20111 08ffffffffffffffffff01 1080cab5ee01'],
-    ['All', '{"took":"-0.000000001s","mask":"aB,c"}', 'ea010b 10ffffffffffffffffff01 f20108 0a03615f62 0a0163'],
+    [
+      'All',
+      '{"took":"-0.000000001s","mask":"aB,c"}',
+      'ea010b 10ffffffffffffffffff01 f20108 0a03615f62 0a0163',
+    ],
     ['All', '{"struct":{"n":1000000000000000000}}', 'fa0110 0a0e 0a016e 1209 1100c84e676dc1ab43'],
     ['All', '{"value":null,"list":[],"wrapped":"0","empty":{}}', '8202020800 8a0200 920200 9a0200'],
     ['All', '{"any":{"@type":"t/Old","id":1}}', 'da010b 0a05742f4f6c64 12020801'],
     ['Old', '{"id":0,"name":"","numbers":[1,2],"packed":[1,2]}', '0800 1200 18011802 22020102'],
     ['Old', '{"id":0,"mygroup":{"a":1},"plain":{"a":1}}', '0800 33080134 3a020801'],
     ['Old', '{"id":0,"a_b":1,"aB":2,"[my_note]":"a"}', '0800 4001 4802 a2060161'],
-    ['New', '{"explicit":0,"packed":[1],"expanded":[1],"delimited":{"implicit":1}}', '1000 1a0101 2001 2b08012c'],
+    [
+      'New',
+      '{"explicit":0,"packed":[1],"expanded":[1],"delimited":{"implicit":1}}',
+      '1000 1a0101 2001 2b08012c',
+    ],
   ])('%s %s', (name, json, hex) => {
     expect(encode(codecs[name], json)).toEqual(fromHex(hex))
     expect(decode(codecs[name], fromHex(hex))).toEqual({json})
   })
 
   test.each([
-    ['{"order_id":"a","i32":"1.5e3","state":"SETTLED"}', '{"i32":1500,"orderId":"a","state":"PAID"}'],
-    ['{"i64":"9.007199254740993e15","u64":1e19}', '{"i64":"9007199254740993","u64":"10000000000000000000"}'],
+    [
+      '{"order_id":"a","i32":"1.5e3","state":"SETTLED"}',
+      '{"i32":1500,"orderId":"a","state":"PAID"}',
+    ],
+    [
+      '{"i64":"9.007199254740993e15","u64":1e19}',
+      '{"i64":"9007199254740993","u64":"10000000000000000000"}',
+    ],
     ['{"floats":[0.10000000149011612,0.123456791,"2"]}', '{"floats":[0.1,0.12345679,2]}'],
-    ['{"bytes":"_-8","child":null,"numbers":null,"text":null,"count":1}', '{"bytes":"/+8=","count":1}'],
+    [
+      '{"bytes":"_-8","child":null,"numbers":null,"text":null,"count":1}',
+      '{"bytes":"/+8=","count":1}',
+    ],
     ['{"at":"2026-01-01T01:00:00.1+01:00"}', '{"at":"2026-01-01T00:00:00.100Z"}'],
   ])('%s is another spelling of %s', (given, printed) => {
     expect(decode(All, encode(All, given)).json).toBe(printed)
@@ -72,7 +97,11 @@ describe('values', () => {
     ['All', '{"float":16777217}', 'does not fit a float; the nearest value is 16777216'],
     ['All', '{"float":1e39}', 'is out of range for float'],
     ['All', '{"double":1e999}', 'is out of range for double'],
-    ['All', '{"struct":{"n":9007199254740993}}', 'struct["n"]: 9007199254740993 does not fit a double'],
+    [
+      'All',
+      '{"struct":{"n":9007199254740993}}',
+      'struct["n"]: 9007199254740993 does not fit a double',
+    ],
     ['All', '{"orderId":12345678901234567891}', 'is not text'],
     ['All', '{"orderId":"\\ud800"}', 'surrogate'],
     ['All', '{"bytes":"two words!"}', 'is not base64'],
@@ -83,7 +112,11 @@ describe('values', () => {
     ['All', '{"took":"0.0000000001s"}', 'is not a duration'],
     ['All', '{"any":{"id":1}}', 'an Any needs "@type"'],
     ['All', '{"any":{"@type":"t/Nope","id":1}}', 'the schema lacks the type "t/Nope"'],
-    ['All', '{"any":{"@type":"t/google.protobuf.Duration","value":"1s","id":1}}', 'and nothing else'],
+    [
+      'All',
+      '{"any":{"@type":"t/google.protobuf.Duration","value":"1s","id":1}}',
+      'and nothing else',
+    ],
     ['Old', '{}', 'the required field id is missing'],
     ['Old', '{"id":1,"color":2}', 'color: 2 is not a value of Color; known: RED'],
   ])('%s %s is refused', (name, json, problem) => {
@@ -102,11 +135,21 @@ describe('values', () => {
   })
 
   test.each<[Name, string, string, string]>([
-    ['All', '6a05 0801 a00605', '{"child":{"i32":1}}', 'is shown without field 100, which All does not have'],
+    [
+      'All',
+      '6a05 0801 a00605',
+      '{"child":{"i32":1}}',
+      'is shown without field 100, which All does not have',
+    ],
     ['All', '5801 0a00', '{"bool":true}', 'without field 1, which has another type in All'],
     ['All', '08 8180808010', '{"i32":1}', 'only its lower 32 bits'],
     ['All', 'aa0100 aa01021001', '{"byId":{"0":"PAID"}}', 'has a key twice in the map by_id'],
-    ['All', 'da0109 0a03742f58 12020801', '{"any":{"@type":"t/X","@value":"CAE="}}', 'an Any of the type "t/X"'],
+    [
+      'All',
+      'da0109 0a03742f58 12020801',
+      '{"any":{"@type":"t/X","@value":"CAE="}}',
+      'an Any of the type "t/X"',
+    ],
     ['Old', '0801 2802', '{"id":1}', 'without the value 2, which Color does not have'],
     ['Old', '0801 1201ff', '{"id":1,"name":"\ufffd"}', 'has text in name that is not UTF-8'],
   ])('%s %s has a note', (name, hex, json, note) => {
@@ -127,13 +170,18 @@ describe('values', () => {
 
   test('default values are printed on request', async () => {
     const codec = await openProtobuf(folder, 'Small', {printsDefaults: true})
-    expect(decode(codec, fromHex('')).json).toBe('{"orderId":"0","state":"OPEN","tags":[],"prices":{}}')
+    expect(decode(codec, fromHex('')).json).toBe(
+      '{"orderId":"0","state":"OPEN","tags":[],"prices":{}}',
+    )
   })
 })
 
 describe('filters', () => {
   test('see default values, both names and numbers', () => {
-    const body = encode(Small, '{"prices":{"a":0.1},"next":{"orderId":"9007199254740993"},"at":"2026-01-01T00:00:00Z"}')
+    const body = encode(
+      Small,
+      '{"prices":{"a":0.1},"next":{"orderId":"9007199254740993"},"at":"2026-01-01T00:00:00Z"}',
+    )
     const value = Small.inspect?.(body) as {order_id: unknown; next: {order_id: unknown}}
     const defaults = {orderId: 0, state: 'OPEN', tags: [], prices: {}}
     const next = {...defaults, orderId: 9007199254740993n}
@@ -159,11 +207,15 @@ describe('filters', () => {
 
 describe('without a schema', () => {
   test('fields are shown by number', () => {
-    const body = fromHex('08ffffffffffffffffff01 12034b696d 1a020801 2001 2002 2003 2dcdcccc3d 310100000000000000')
+    const body = fromHex(
+      '08ffffffffffffffffff01 12034b696d 1a020801 2001 2002 2003 2dcdcccc3d 310100000000000000',
+    )
     expect(decode(rawProtobuf, body).json).toBe(
       '{"1":18446744073709551615,"2":"Kim","3":{"1":1},"4":[1,2,3],"5":"0x3dcccccd","6":"0x0000000000000001"}',
     )
-    expect(decode(rawProtobuf, fromHex('0b08010c 1200 c23e02ff00')).json).toBe('{"1":{"1":1},"2":"","1000":"/wA="}')
+    expect(decode(rawProtobuf, fromHex('0b08010c 1200 c23e02ff00')).json).toBe(
+      '{"1":{"1":1},"2":"","1000":"/wA="}',
+    )
   })
 
   test('other bodies and encoding are refused', () => {
@@ -176,10 +228,13 @@ describe.each([
   ['with a schema', All],
   ['without a schema', rawProtobuf],
 ])('limits %s', (_, codec) => {
-  const nest = (depth: number): Buffer => (depth === 1 ? fromHex('0801') : wrap('6a', nest(depth - 1)))
+  const nest = (depth: number): Buffer =>
+    depth === 1 ? fromHex('0801') : wrap('6a', nest(depth - 1))
 
   test('a length above the remaining bytes', () => {
-    expect(() => codec.decode(fromHex('72 ffffffff07 01'))).toThrow('a field is longer than the remaining 1 byte')
+    expect(() => codec.decode(fromHex('72 ffffffff07 01'))).toThrow(
+      'a field is longer than the remaining 1 byte',
+    )
     expect(() => codec.decode(fromHex('72 8080808010'))).toThrow('a field is longer')
   })
 
@@ -247,6 +302,7 @@ describe('properties', () => {
           {'@type': 't/Unknown', '@value': 'CAE='},
         ]),
     }
+
     const chosen = Object.entries(fields).filter(() => random.below(5) === 0)
     return Object.fromEntries(chosen.map(([name, create]) => [name, create()]))
   }
@@ -268,12 +324,29 @@ describe('properties', () => {
     }
 
     // Any value in any field. Numbers may come back as text, and default values not at all.
-    const names = ['i32', 'u32', 'i64', 'u64', 'float', 'double', 'orderId', 'bool', 'numbers', 'struct', 'value', 'at']
+    const names = [
+      'i32',
+      'u32',
+      'i64',
+      'u64',
+      'float',
+      'double',
+      'orderId',
+      'bool',
+      'numbers',
+      'struct',
+      'value',
+      'at',
+    ]
+
     const unquote = (value: unknown) => toJson(value).replace(/^"(-?)0*(\d+)"$/, '$1$2')
     // A float or double that is given with all its digits is printed with fewer.
     const isExactBinary = (given: unknown, value: unknown) =>
       typeof value === 'number' &&
-      [value, Math.fround(value)].some((one) => one === given || (Number.isInteger(one) && BigInt(one) === given))
+      [value, Math.fround(value)].some(
+        (one) => one === given || (Number.isInteger(one) && BigInt(one) === given),
+      )
+
     let accepted = 0
     for (let i = 0; i < 5000; i++) {
       const name = pick(names)
@@ -283,9 +356,13 @@ describe('properties', () => {
 
       accepted++
       const value = (All.decode(body) as {[name: string]: unknown})[name]
-      if (value === undefined) expect(unquote(given)).toMatch(/^(null|false|0+|""|\[\])$/)
-      else if (!isExactBinary(given, value)) expect(parseJson(unquote(value))).toEqual(parseJson(unquote(given)))
+      if (value === undefined) {
+        expect(unquote(given)).toMatch(/^(null|false|0+|""|\[\])$/)
+      } else if (!isExactBinary(given, value)) {
+        expect(parseJson(unquote(value))).toEqual(parseJson(unquote(given)))
+      }
     }
+
     expect(accepted).toBeGreaterThan(1000)
   })
 
@@ -293,8 +370,9 @@ describe('properties', () => {
     let accepted = 0
     for (let i = 0; i < 1500; i++) {
       const body = encode(All, toJson(createMessage(1)))
-      for (let changes = random.below(3); changes > 0; changes--)
+      for (let changes = random.below(3); changes > 0; changes--) {
         body[random.below(body.length + 1)] = random.below(256)
+      }
       attempt(() => rawProtobuf.decode(body))
       const json = attempt(() => decode(All, body).json)
       if (json === undefined) continue

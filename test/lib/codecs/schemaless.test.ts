@@ -13,7 +13,20 @@ import {generator} from '../../support/random/random.ts'
 
 type Random = ReturnType<typeof generator>
 
-const KEYS = ['a', 'b', '', '1', '1000', 'é', '__proto__', 'constructor', 'toJSON', 'isLosslessNumber', 'type', 'tag']
+const KEYS = [
+  'a',
+  'b',
+  '',
+  '1',
+  '1000',
+  'é',
+  '__proto__',
+  'constructor',
+  'toJSON',
+  'isLosslessNumber',
+  'type',
+  'tag',
+]
 
 /** JSON with hard numbers and keys. `isLossy` says that it has a repeated key. */
 function createJson(random: Random, depth: number, found: {isLossy: boolean}): string {
@@ -37,16 +50,21 @@ describe.each([msgpack, cbor, json])('$name', (codec) => {
       const found = {isLossy: false}
       const given = createJson(random, 3, found)
       let body: Buffer
+
       try {
         body = encode(codec, given)
       } catch (error) {
-        expect((error as Error).message).toMatch(/twice|does not fit a double|no whole number as large/)
+        expect((error as Error).message).toMatch(
+          /twice|does not fit a double|no whole number as large/,
+        )
         continue
       }
+
       encoded++
       expect(found.isLossy).toBe(false)
       expect(toJson(parseExactly(decode(codec, body)))).toBe(toJson(parseExactly(given)))
     }
+
     expect(encoded).toBeGreaterThan(700)
   })
 
@@ -56,7 +74,10 @@ describe.each([msgpack, cbor, json])('$name', (codec) => {
     for (let i = 0; i < 2000; i++) {
       // Changed bytes create the types that JSON lacks.
       const body = Buffer.from(codec.encode([random.value(2), random.bytes(8).readDoubleLE() || 1]))
-      for (let left = random.below(3); left > 0; left--) body[random.below(body.length)] = random.below(256)
+      for (let left = random.below(3); left > 0; left--) {
+        body[random.below(body.length)] = random.below(256)
+      }
+
       let printed: string
       try {
         printed = decode(codec, body)
@@ -64,26 +85,42 @@ describe.each([msgpack, cbor, json])('$name', (codec) => {
         expect((error as Error).name).toMatch(/^(Cli)?Error$/)
         continue
       }
+
       decoded++
       expect(parseExactly(decode(codec, encode(codec, printed)))).toEqual(parseExactly(printed))
     }
+
     expect(decoded).toBeGreaterThan(600)
   })
 
   test('half of a surrogate pair is not encoded', () => {
-    for (const given of ['"\\ud800"', '{"\\udc00": 1}']) expect(() => encode(codec, given)).toThrow('surrogate')
+    for (const given of ['"\\ud800"', '{"\\udc00": 1}']) {
+      expect(() => encode(codec, given)).toThrow('surrogate')
+    }
     expect(decode(codec, encode(codec, '"\\ud83d\\ude00"'))).toBe('"😀"')
   })
 })
 
 test('bodies of the libraries are read as they read them', () => {
   const random = generator(23)
-  const long = ['x'.repeat(40), 'x'.repeat(300), 'é'.repeat(40_000), Array(20).fill(-200), Array(70_000).fill(-40_000)]
-  const wide = [20, 70_000].map((length) => Object.fromEntries(Array.from({length}, (_, i) => [`k${i}`, i])))
+  const long = [
+    'x'.repeat(40),
+    'x'.repeat(300),
+    'é'.repeat(40_000),
+    Array(20).fill(-200),
+    Array(70_000).fill(-40_000),
+  ]
+
+  const wide = [20, 70_000].map((length) =>
+    Object.fromEntries(Array.from({length}, (_, i) => [`k${i}`, i])),
+  )
+
   for (const value of [...long, ...wide, ...Array.from({length: 500}, () => random.value(3))]) {
     const packed = Buffer.from(msgpackLibrary.encode(value, {useBigInt64: true}))
     expect(decode(msgpack, packed)).toBe(toJson(value))
-    expect(decode(cbor, Buffer.from(cborLibrary.encode(value, {mapSorter: undefined})))).toBe(toJson(value))
+    expect(decode(cbor, Buffer.from(cborLibrary.encode(value, {mapSorter: undefined})))).toBe(
+      toJson(value),
+    )
   }
 })
 
@@ -141,14 +178,18 @@ test.each([
 })
 
 test('a time of MessagePack that no date has is shown as an extension', () => {
-  expect(decode(msgpack, 'c70cff 00000000 7fffffffffffffff')).toBe('{"type":-1,"data":"AAAAAH//////////"}')
+  expect(decode(msgpack, 'c70cff 00000000 7fffffffffffffff')).toBe(
+    '{"type":-1,"data":"AAAAAH//////////"}',
+  )
 })
 
 test('values with bigints are printed like others', () => {
   const random = generator(24)
   for (let i = 0; i < 200; i++) {
     const value = [random.value(3), 2n ** 64n + 1n]
-    for (const indent of [undefined, 2]) expect(printJson(value, indent)).toBe(toJson(value, indent))
+    for (const indent of [undefined, 2]) {
+      expect(printJson(value, indent)).toBe(toJson(value, indent))
+    }
   }
   expect(printJson({isLosslessNumber: true, n: 1n})).toBe('{"isLosslessNumber":true,"n":1}')
 })
@@ -165,13 +206,16 @@ test.each([msgpack, cbor, json])(
 
 test('JSON keeps whole numbers, and reports others that a double rounds', () => {
   const notes: string[] = []
-  const exact = '[9007199254740993,9007199254740993.0,0.30000000000000004,0.10000000000000001,{"__proto__":1e+300}]'
+  const exact =
+    '[9007199254740993,9007199254740993.0,0.30000000000000004,0.10000000000000001,{"__proto__":1e+300}]'
   expect(decode(json, Buffer.from(exact), notes)).toBe(
     '[9007199254740993,9007199254740993,0.30000000000000004,0.1,{"__proto__":1e+300}]',
   )
   expect(notes).toEqual([])
 
-  expect(decode(json, Buffer.from('[1767225600.123456789, 1e-400]'), notes)).toBe('[1767225600.1234567,0]')
+  expect(decode(json, Buffer.from('[1767225600.123456789, 1e-400]'), notes)).toBe(
+    '[1767225600.1234567,0]',
+  )
   expect(notes).toEqual(Array(2).fill(expect.stringContaining('more digits than a double')))
   expect(() => decode(json, Buffer.from('-1e309'))).toThrow('too large for a double')
 })

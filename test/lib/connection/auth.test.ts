@@ -2,9 +2,16 @@ import {describe, expect, test} from 'vitest'
 import {chooseLogin} from '../../../src/lib/connection/auth.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
 
-function choose(flags: Record<string, string>, saved: Record<string, string> = {}, env: Record<string, string> = {}) {
+function choose(
+  flags: Record<string, string>,
+  saved: Record<string, string> = {},
+  env: Record<string, string> = {},
+) {
   const settings = resolveSettings(flags, env, {name: 'dev', context: saved})
-  const {user, password, token, key, sent, unused} = chooseLogin(settings, settings.server.value[0]!)
+  const {user, password, token, key, sent, unused} = chooseLogin(
+    settings,
+    settings.server.value[0]!,
+  )
   return {sends: {user, password, token, key: key?.kind}, sent, unused}
 }
 
@@ -18,7 +25,12 @@ describe('credentials for a server', () => {
     ['a password alone', {password: 'p'}, {}, {}],
     ['a URL with user and password', {server: 'user:pass@h'}, {}, plain],
     ['a URL with a token', {server: 's3cret@h'}, {}, {token: 's3cret'}],
-    ['a URL before user and password by flag', {server: 'user:pass@h', user: 'user', password: 'wrong'}, {}, plain],
+    [
+      'a URL before user and password by flag',
+      {server: 'user:pass@h', user: 'user', password: 'wrong'},
+      {},
+      plain,
+    ],
     ['a URL before a token by flag', {server: 's3cret@h', token: 'bad'}, {}, {token: 's3cret'}],
     ['the context before a URL by flag', {server: 'user:bad@h'}, plain, plain],
     [
@@ -33,7 +45,12 @@ describe('credentials for a server', () => {
     ['a token with user and password', {...plain, token: 't'}, {}, {...plain, token: 't'}],
     ['a token of the context with user and password', plain, {token: 't'}, {...plain, token: 't'}],
     ['a token by flag with those of the context', {token: 't'}, plain, {...plain, token: 't'}],
-    ['a user by flag as a token with those of the context', {user: 'app'}, plain, {...plain, token: 'app'}],
+    [
+      'a user by flag as a token with those of the context',
+      {user: 'app'},
+      plain,
+      {...plain, token: 'app'},
+    ],
     ['user and password before creds', {...plain, creds: 'c'}, {}, plain],
     ['user and password of the context before creds by flag', {creds: 'c'}, plain, plain],
     ['user and password of the context before an nkey by flag', {nkey: 'n'}, plain, plain],
@@ -41,7 +58,12 @@ describe('credentials for a server', () => {
     ['an nkey before a JWT', {nkey: 'n', jwt: 'j', seed: 's'}, {}, {key: 'nkey'}],
     ['a JWT with its seed', {jwt: 'j', seed: 's'}, {}, {key: 'jwt'}],
     ['creds with a token', {creds: 'c', token: 't'}, {}, {key: 'creds', token: 't'}],
-    ['creds with a user in the URL', {creds: 'c', server: 'user:pass@h'}, {}, {key: 'creds', ...plain}],
+    [
+      'creds with a user in the URL',
+      {creds: 'c', server: 'user:pass@h'},
+      {},
+      {key: 'creds', ...plain},
+    ],
     ['credentials that nsc keeps', {}, {nsc: 'nsc://O/A/U'}, {key: 'nsc'}],
     ['nothing', {}, {}, {}],
   ])('%s', (_, flags, saved, sends) => {
@@ -59,7 +81,9 @@ describe('the explanation', () => {
   test('names the source of sent credentials, without secrets', () => {
     const env = {NATS_USER: 'app', NATS_PASSWORD: 'p1'}
     expect(choose({}, {}, env).sent).toEqual(['user "app" (NATS_USER, NATS_PASSWORD)'])
-    expect(choose({password: 'p2'}, plain).sent).toEqual(['user "user" (context "dev" (user), --password)'])
+    expect(choose({password: 'p2'}, plain).sent).toEqual([
+      'user "user" (context "dev" (user), --password)',
+    ])
     expect(choose({user: 'tok1'}).sent).toEqual(['token (--user, a user without a password)'])
     expect(choose({server: 'nats://u:p3@h'}).sent).toEqual(['user "u" in the URL (--server)'])
     expect(choose({server: 'nats://tok2@h'}).sent).toEqual(['token in the URL (--server)'])
@@ -70,7 +94,9 @@ describe('the explanation', () => {
   test('explains why credentials are not sent', () => {
     expect(choose({password: 'p'}).unused).toEqual(['--password: no user is given'])
     expect(choose({}, {user: 'u'}).unused).toEqual(['context "dev" (user): no password is given'])
-    expect(choose({creds: 'c'}, plain).unused).toEqual(['--creds: user and password take precedence'])
+    expect(choose({creds: 'c'}, plain).unused).toEqual([
+      '--creds: user and password take precedence',
+    ])
     expect(choose({creds: 'c', nkey: 'n'}).unused).toEqual(['--nkey: --creds takes precedence'])
     expect(choose({server: 'a:b@h', ...plain}).unused).toEqual(['--user: the URL takes precedence'])
     expect(choose({server: 'a:b@h'}, plain).unused).toEqual([

@@ -21,6 +21,8 @@ describe('masking', () => {
     const hide = mask({})
     expect(hide(`seed ${seed}.`)).toBe('seed ***.')
     expect(hide('jwt eyJ0eXAiOiJKV1QifQ.eyJqdGkiOiJYIn0.c2ln')).toBe('jwt ***')
-    expect(hide('nats://me:secret@h:1 and nats://token@h:2')).toBe('nats://me:***@h:1 and nats://***@h:2')
+    expect(hide('nats://me:secret@h:1 and nats://token@h:2')).toBe(
+      'nats://me:***@h:1 and nats://***@h:2',
+    )
   })
 })

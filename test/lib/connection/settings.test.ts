@@ -1,5 +1,10 @@
 import {describe, expect, test} from 'vitest'
-import {describeSource, resolveSettings, type Settings, textSettings} from '../../../src/lib/connection/settings.ts'
+import {
+  describeSource,
+  resolveSettings,
+  type Settings,
+  textSettings,
+} from '../../../src/lib/connection/settings.ts'
 import {formatUrl} from '../../../src/lib/wire/server.ts'
 
 const context = (values: object) => ({name: 'dev', context: values as Record<string, unknown>})
@@ -63,19 +68,31 @@ describe.each(Object.entries(places))('%s', (name, [byFlag, byEnvironment, byCon
 
   testIf(variable)('is taken from the environment before the context', () => {
     const settings = resolveSettings(companion, env, saved)
-    expect(shown(settings, flag)).toEqual({value: byEnvironment![1], source: {from: 'environment', name: variable}})
+    expect(shown(settings, flag)).toEqual({
+      value: byEnvironment![1],
+      source: {from: 'environment', name: variable},
+    })
   })
 
   testIf(key)('is taken from the context before the default', () => {
     const settings = resolveSettings({}, {}, saved)
-    expect(shown(settings, flag)).toEqual({value: byContext![1], source: {from: 'context', name: 'dev'}})
+    expect(shown(settings, flag)).toEqual({
+      value: byContext![1],
+      source: {from: 'context', name: 'dev'},
+    })
     expect(describeSource(settings[flag]!, flag)).toBe(`context "dev" (${key})`)
   })
 
   test('is not set by an empty flag, variable or key', () => {
-    const empty = resolveSettings({}, variable ? {[variable]: ''} : {}, context(key ? {[key]: ''} : {}))
+    const empty = resolveSettings(
+      {},
+      variable ? {[variable]: ''} : {},
+      context(key ? {[key]: ''} : {}),
+    )
     expect(empty[flag]).toEqual(resolveSettings({}, {})[flag])
-    expect(resolveSettings({...companion, [flag]: ''}, env, saved)).toEqual(resolveSettings(companion, env, saved))
+    expect(resolveSettings({...companion, [flag]: ''}, env, saved)).toEqual(
+      resolveSettings(companion, env, saved),
+    )
   })
 })
 
@@ -107,8 +124,17 @@ describe('tlsfirst', () => {
 
 describe('a user without a password', () => {
   const login = (flags: object, env = {}, saved = {}) => {
-    const {user, password, token} = resolveSettings(flags as Record<string, unknown>, env, context(saved))
-    return {user: user?.value, password: password?.value, token: token?.value, by: token?.source.name}
+    const {user, password, token} = resolveSettings(
+      flags as Record<string, unknown>,
+      env,
+      context(saved),
+    )
+    return {
+      user: user?.value,
+      password: password?.value,
+      token: token?.value,
+      by: token?.source.name,
+    }
   }
 
   test('is a token, and replaces every other', () => {
@@ -130,9 +156,19 @@ describe('a user without a password', () => {
   })
 
   test('is a user again with a password by flag or variable', () => {
-    expect(login({user: 'a', password: 'b', token: 't'})).toMatchObject({user: 'a', password: 'b', token: 't'})
-    expect(login({user: 'a'}, {NATS_PASSWORD: 'b'}, {password: 'c'})).toMatchObject({user: 'a', password: 'b'})
-    expect(login({password: 'b'}, {}, {user: 'u', password: 'wrong'})).toMatchObject({user: 'u', password: 'b'})
+    expect(login({user: 'a', password: 'b', token: 't'})).toMatchObject({
+      user: 'a',
+      password: 'b',
+      token: 't',
+    })
+    expect(login({user: 'a'}, {NATS_PASSWORD: 'b'}, {password: 'c'})).toMatchObject({
+      user: 'a',
+      password: 'b',
+    })
+    expect(login({password: 'b'}, {}, {user: 'u', password: 'wrong'})).toMatchObject({
+      user: 'u',
+      password: 'b',
+    })
   })
 })
 
@@ -142,8 +178,18 @@ describe('an invalid setting is refused', () => {
     [{timeout: '0'}, {}, {}, '--timeout: "0" is not a duration above 0'],
     [{timeout: '-1s'}, {}, {}, '--timeout: "-1s" is not a duration above 0'],
     [{}, {NATS_TIMEOUT: 'bogus'}, {}, 'NATS_TIMEOUT: "bogus" is not a duration above 0'],
-    [{'inbox-prefix': 'a.*'}, {}, {}, '--inbox-prefix: "a.*" is not a subject prefix, such as my.prefix'],
-    [{}, {}, {inbox_prefix: 'a.'}, 'context "dev" (inbox_prefix): "a." is not a subject prefix, such as my.prefix'],
+    [
+      {'inbox-prefix': 'a.*'},
+      {},
+      {},
+      '--inbox-prefix: "a.*" is not a subject prefix, such as my.prefix',
+    ],
+    [
+      {},
+      {},
+      {inbox_prefix: 'a.'},
+      'context "dev" (inbox_prefix): "a." is not a subject prefix, such as my.prefix',
+    ],
     [{'js-domain': 'a.b'}, {}, {}, '--js-domain: "a.b" is not a domain: one word without dots'],
     [{server: '::bad::'}, {}, {}, '--server: "::bad::" is not a server'],
     [{}, {NATS_URL: 'h:x'}, {}, 'NATS_URL: "h:***" has no valid port'],

@@ -15,15 +15,30 @@ const add = (options: ConsumerOptions) => {
 function changes(base: ConsumerConfig, config: ConsumerConfig): ConsumerConfig {
   const fields = [...new Set([...Object.keys(base), ...Object.keys(config)])]
   const same = (field: string) => JSON.stringify(base[field]) === JSON.stringify(config[field])
-  return Object.fromEntries(fields.filter((field) => !same(field)).map((field) => [field, config[field]]))
+  return Object.fromEntries(
+    fields.filter((field) => !same(field)).map((field) => [field, config[field]]),
+  )
 }
-const group = (policy: string, ...groups: string[]) => ({priority_policy: policy, priority_groups: groups})
+const group = (policy: string, ...groups: string[]) => ({
+  priority_policy: policy,
+  priority_groups: groups,
+})
 
 describe('a new consumer', () => {
   test('is a pull consumer with acknowledgements, or a push consumer without', () => {
-    const common = {deliver_policy: 'all', max_deliver: -1, replay_policy: 'instant', num_replicas: 0}
+    const common = {
+      deliver_policy: 'all',
+      max_deliver: -1,
+      replay_policy: 'instant',
+      num_replicas: 0,
+    }
     expect(add({pull: true})).toEqual({...common, ack_policy: 'explicit'})
-    expect(add({target: 'my.target'})).toEqual({...common, ack_policy: 'none', deliver_subject: 'my.target'})
+
+    expect(add({target: 'my.target'})).toEqual({
+      ...common,
+      ack_policy: 'none',
+      deliver_subject: 'my.target',
+    })
   })
 
   test.each<[ConsumerOptions, ConsumerConfig]>([
@@ -38,9 +53,18 @@ describe('a new consumer', () => {
       {deliver_policy: 'last_per_subject', filter_subjects: ['a', 'b']},
     ],
     [{deliver: '5'}, {deliver_policy: 'by_start_sequence', opt_start_seq: 5}],
-    [{deliver: '1h'}, {deliver_policy: 'by_start_time', opt_start_time: '2026-11-21T20:18:45.500Z'}],
-    [{deliver: '1d'}, {deliver_policy: 'by_start_time', opt_start_time: '2026-11-20T21:18:45.500Z'}],
-    [{deliver: '2026-01-02T03:04:05+01:00'}, {deliver_policy: 'by_start_time', opt_start_time: '2026-01-02T02:04:05Z'}],
+    [
+      {deliver: '1h'},
+      {deliver_policy: 'by_start_time', opt_start_time: '2026-11-21T20:18:45.500Z'},
+    ],
+    [
+      {deliver: '1d'},
+      {deliver_policy: 'by_start_time', opt_start_time: '2026-11-20T21:18:45.500Z'},
+    ],
+    [
+      {deliver: '2026-01-02T03:04:05+01:00'},
+      {deliver_policy: 'by_start_time', opt_start_time: '2026-01-02T02:04:05Z'},
+    ],
     [{filter: ['orders.new']}, {filter_subject: 'orders.new'}],
     [{filter: ['orders.new', 'orders.old']}, {filter_subjects: ['orders.new', 'orders.old']}],
     [{filter: ['orders.new,orders.old']}, {filter_subjects: ['orders.new', 'orders.old']}],
@@ -75,7 +99,12 @@ describe('a new consumer', () => {
       {max_deliver: 9, backoff: [60 * SECOND, 440 * SECOND, 820 * SECOND]},
     ],
     [
-      {backoff: 'linear', 'backoff-steps': 2, 'backoff-min': 600 * SECOND, 'backoff-max': 60 * SECOND},
+      {
+        backoff: 'linear',
+        'backoff-steps': 2,
+        'backoff-min': 600 * SECOND,
+        'backoff-max': 60 * SECOND,
+      },
       {max_deliver: 3, backoff: [60 * SECOND, 330 * SECOND]},
     ],
   ])('%j', (options, expected) => {
@@ -87,21 +116,36 @@ describe('a new consumer', () => {
     [{bps: 1000}, '--bps is for push consumers'],
     [{'deliver-group': 'g'}, '--deliver-group is for push consumers'],
     [{pull: true, 'deliver-group': 'g'}, '--pull and --deliver-group contradict each other'],
-    [{pull: true, 'flow-control': true, heartbeat: SECOND}, '--pull and --heartbeat contradict each other'],
+    [
+      {pull: true, 'flow-control': true, heartbeat: SECOND},
+      '--pull and --heartbeat contradict each other',
+    ],
     [{target: 't', 'max-waiting': 5}, '--target and --max-waiting contradict each other'],
     [{target: 't', 'max-pull-batch': 5}, '--target and --max-pull-batch contradict each other'],
     [{target: 't', 'max-pull-bytes': 5}, '--target and --max-pull-bytes contradict each other'],
     [{target: 't', 'max-pull-expire': 5}, '--target and --max-pull-expire contradict each other'],
     [{target: 't', 'pinned-groups': ['g']}, '--target and --pinned-groups contradict each other'],
-    [{target: 't', 'overflow-groups': ['g']}, '--target and --overflow-groups contradict each other'],
-    [{target: 't', 'prioritized-groups': ['g']}, '--target and --prioritized-groups contradict each other'],
+    [
+      {target: 't', 'overflow-groups': ['g']},
+      '--target and --overflow-groups contradict each other',
+    ],
+    [
+      {target: 't', 'prioritized-groups': ['g']},
+      '--target and --prioritized-groups contradict each other',
+    ],
     [{heartbeat: 5 * SECOND}, '--heartbeat is for push consumers'],
     [{'flow-control': true}, '--flow-control is for push consumers'],
-    [{'pinned-groups': ['a'], 'overflow-groups': ['b']}, '--pinned-groups and --overflow-groups contradict each other'],
+    [
+      {'pinned-groups': ['a'], 'overflow-groups': ['b']},
+      '--pinned-groups and --overflow-groups contradict each other',
+    ],
     [{'pinned-ttl': SECOND}, '--pinned-ttl needs --pinned-groups'],
     [{backoff: 'linear', wait: SECOND}, '--wait and --backoff contradict each other'],
     [{'backoff-steps': 3}, '--backoff-steps needs --backoff linear'],
-    [{backoff: 'linear', 'backoff-steps': 0}, '--backoff-steps: 0 is not a number of steps; give 1 or more'],
+    [
+      {backoff: 'linear', 'backoff-steps': 0},
+      '--backoff-steps: 0 is not a number of steps; give 1 or more',
+    ],
     [{deliver: '0'}, '--deliver: "0" is no place to start'],
     [{deliver: '-1'}, '--deliver: "-1" is no place to start'],
     [{deliver: 'foo'}, '--deliver: "foo" is no place to start'],
@@ -135,6 +179,7 @@ describe('a change of a consumer', () => {
     metadata: {k: 'v', '_nats.level': '5'},
     a_field_of_the_future: {deep: [1]},
   }
+
   const edit = (options: ConsumerOptions) => changes(present, buildConsumer(present, options, NOW))
 
   test.each<[ConsumerOptions, ConsumerConfig]>([
@@ -158,17 +203,34 @@ describe('a change of a consumer', () => {
   })
 
   test('cannot change the wait of a backoff', () => {
-    expect(() => edit({wait: 5 * SECOND})).toThrow('--wait and the backoff of this consumer contradict each other')
+    expect(() => edit({wait: 5 * SECOND})).toThrow(
+      '--wait and the backoff of this consumer contradict each other',
+    )
   })
 
   test('can turn a pull consumer into a push consumer, and back', () => {
     const pull = {...newConsumer({}), max_waiting: 512}
-    const options = {target: 't', 'deliver-group': 'g', 'flow-control': true, heartbeat: SECOND, bps: 9}
+    const options = {
+      target: 't',
+      'deliver-group': 'g',
+      'flow-control': true,
+      heartbeat: SECOND,
+      bps: 9,
+    }
+
     const push = buildConsumer(pull, options)
-    const fields = {deliver_subject: 't', deliver_group: 'g', flow_control: true, idle_heartbeat: SECOND}
+    const fields = {
+      deliver_subject: 't',
+      deliver_group: 'g',
+      flow_control: true,
+      idle_heartbeat: SECOND,
+    }
     expect(changes(pull, push)).toEqual({...fields, rate_limit_bps: 9, max_waiting: undefined})
+
     const {max_waiting: _, ...rest} = pull
     expect(buildConsumer(push, {pull: true})).toEqual(rest)
-    expect(() => buildConsumer(push, {'max-pull-batch': 5})).toThrow('--max-pull-batch is for pull consumers')
+    expect(() => buildConsumer(push, {'max-pull-batch': 5})).toThrow(
+      '--max-pull-batch is for pull consumers',
+    )
   })
 })

@@ -16,7 +16,11 @@ const LIST = [
     num_ack_pending: 3,
     num_waiting: 2,
   }),
-  info('push', {config: {deliver_subject: 'x', num_replicas: 3}, push_bound: true, num_pending: 50}),
+  info('push', {
+    config: {deliver_subject: 'x', num_replicas: 3},
+    push_bound: true,
+    num_pending: 50,
+  }),
   info('pinned', {
     config: {metadata: {'_nats.req.level': '1'}},
     cluster: {name: 'c', leader: 'n1', replicas: [{name: 'n2'}]},
@@ -73,14 +77,28 @@ describe('incomplete responses of the API', () => {
   test.each([
     {},
     {config: {}, cluster: null, priority_groups: null, delivered: {}, ack_floor: {}},
-    {config: {metadata: {}, filter_subjects: [], backoff: []}, cluster: {name: 'c', replicas: [{}, {name: 'n2'}]}},
-    {config: {priority_groups: ['a'], deliver_policy: 'of_the_future'}, created: 'never', ts: 'now'},
+    {
+      config: {metadata: {}, filter_subjects: [], backoff: []},
+      cluster: {name: 'c', replicas: [{}, {name: 'n2'}]},
+    },
+    {
+      config: {priority_groups: ['a'], deliver_policy: 'of_the_future'},
+      created: 'never',
+      ts: 'now',
+    },
   ])('are shown without the missing fields: %j', (fields) => {
     const odd = info('odd', fields)
     expect(renderConsumerInfo(odd)).toContain('Unprocessed Messages: 0')
     expect(String(renderConsumers([odd]))).toContain('│ odd')
-    expect(String(renderConsumerReport([odd], {title: 'S', messages: new Map()}))).toContain('│ odd')
+    expect(String(renderConsumerReport([odd], {title: 'S', messages: new Map()}))).toContain(
+      '│ odd',
+    )
     expect(() => consumerWarnings(odd)).not.toThrow()
-    expect(consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1}, () => {})([odd])).toEqual([])
+
+    expect(
+      consumerFilter({idle: 1, created: 1, bound: true, pinned: true, replicas: 1}, () => {})([
+        odd,
+      ]),
+    ).toEqual([])
   })
 })

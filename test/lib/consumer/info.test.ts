@@ -8,7 +8,8 @@ const info = (config: object, rest: object = {}) =>
   ({name: 'C', stream_name: 'S', config, ts: '2026-11-21T12:00:00Z', ...rest}) as ConsumerInfo
 /** Returns the text after a label, or undefined if the output does not contain the label. */
 const value = (text: string, label: string) => new RegExp(`^ +${label}: (.*)$`, 'm').exec(text)?.[1]
-const shown = (label: string, config: object, rest: object = {}) => value(renderConsumerInfo(info(config, rest)), label)
+const shown = (label: string, config: object, rest: object = {}) =>
+  value(renderConsumerInfo(info(config, rest)), label)
 
 describe('renderConsumerInfo', () => {
   test('shows a pause that has passed', () => {
@@ -21,10 +22,11 @@ describe('renderConsumerInfo', () => {
 
   test('shows a pause that lasts', () => {
     const paused = {paused: true, pause_remaining: 93_600e9}
-    for (const label of ['Paused Until Deadline', 'Paused Until'])
+    for (const label of ['Paused Until Deadline', 'Paused Until']) {
       expect(shown(label, {pause_until: '2026-11-22T14:00:00Z'}, paused)).toMatch(
         /^2026-11-2\d .* \(26h0m0s remaining\)$/,
       )
+    }
   })
 
   test('shows the settings for pull requests, but not for a push consumer', () => {
@@ -33,13 +35,18 @@ describe('renderConsumerInfo', () => {
     expect(shown('Max Waiting Pulls', config)).toBe('512')
     expect(shown('Waiting Pulls', config)).toBe('0 of maximum 512')
     expect(shown('Waiting Pulls', {}, {num_waiting: 1234})).toBe('1,234 of unlimited')
-    for (const label of ['Inactive Threshold', 'Max Waiting Pulls', 'Waiting Pulls'])
+
+    for (const label of ['Inactive Threshold', 'Max Waiting Pulls', 'Waiting Pulls']) {
       expect(shown(label, {...config, deliver_subject: 'x'})).toBeUndefined()
+    }
   })
 
   test.each<[object, string]>([
     [{deliver_policy: 'last_per_subject'}, 'Last Per Subject'],
-    [{deliver_policy: 'by_start_sequence', opt_start_seq: 9223372036854775807n}, 'From Sequence 9223372036854775807'],
+    [
+      {deliver_policy: 'by_start_sequence', opt_start_seq: 9223372036854775807n},
+      'From Sequence 9223372036854775807',
+    ],
     [
       {deliver_policy: 'by_start_time', opt_start_time: '2026-11-21T20:19:28.581136498Z'},
       'Since 2026-11-21 20:19:28.581136498 +0000 UTC',
@@ -48,7 +55,9 @@ describe('renderConsumerInfo', () => {
       {deliver_policy: 'by_start_time', opt_start_time: '2026-11-21T20:19:28-05:00'},
       'Since 2026-11-22 01:19:28 +0000 UTC',
     ],
-  ])('shows the start position: %#', (config, text) => expect(shown('Deliver Policy', config)).toBe(text))
+  ])('shows the start position: %#', (config, text) =>
+    expect(shown('Deliver Policy', config)).toBe(text),
+  )
 
   test('omits acknowledgements if the consumer does not use them', () => {
     const text = renderConsumerInfo(info({ack_policy: 'none', ack_wait: 30e9}))
@@ -65,7 +74,10 @@ test('renderConsumerState shows the progress, with times relative to the clock o
     num_pending: 12_345,
     push_bound: true,
   }
-  const text = renderConsumerState(info({deliver_subject: 'x', deliver_group: 'g', max_ack_pending: 1000}, state))
+
+  const text = renderConsumerState(
+    info({deliver_subject: 'x', deliver_group: 'g', max_ack_pending: 1000}, state),
+  )
   expect(text).toBe(`State for Consumer S > C created unknown
 
 State:
@@ -82,10 +94,19 @@ describe('tables of consumers', () => {
   const list = [
     info(
       {ack_policy: 'explicit', ack_wait: 75e9},
-      {num_ack_pending: 3, num_pending: 12_345, ack_floor: {stream_seq: 1234}, cluster: {name: 'c', leader: 'n2'}},
+      {
+        num_ack_pending: 3,
+        num_pending: 12_345,
+        ack_floor: {stream_seq: 1234},
+        cluster: {name: 'c', leader: 'n2'},
+      },
     ),
-    info({deliver_subject: 'x', ack_policy: 'none', metadata: {'_nats.req.level': '2'}}, {name: 'D'}),
+    info(
+      {deliver_subject: 'x', ack_policy: 'none', metadata: {'_nats.req.level': '2'}},
+      {name: 'D'},
+    ),
   ]
+
   const messages = new Map([['S', 20_000]])
   const rows = (table: unknown) =>
     String(table)
@@ -98,10 +119,25 @@ describe('tables of consumers', () => {
       ['           3 ', '      12,345 '],
       ['           0 ', '           0 '],
     ])
+
     const report = renderConsumerReport(list, {title: 'S', messages, raw: true})
     expect(rows(report).map((row) => row.slice(3, 9))).toEqual([
-      ['    1m15s ', '           3 ', '           0 ', '       12345 ', '      1234 ', '         0 '],
-      ['       0s ', '           0 ', '           0 ', '           0 ', '         0 ', '         2 '],
+      [
+        '    1m15s ',
+        '           3 ',
+        '           0 ',
+        '       12345 ',
+        '      1234 ',
+        '         0 ',
+      ],
+      [
+        '       0s ',
+        '           0 ',
+        '           0 ',
+        '           0 ',
+        '         0 ',
+        '         2 ',
+      ],
     ])
   })
 

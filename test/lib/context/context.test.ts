@@ -14,7 +14,11 @@ beforeEach(() => {
 })
 
 describe('the output for a context', () => {
-  const saved = (settings: object) => ({name: 'x', path: '/p', context: {...emptyContext, ...settings}})
+  const saved = (settings: object) => ({
+    name: 'x',
+    path: '/p',
+    context: {...emptyContext, ...settings},
+  })
 
   test.each([
     {token: 'secret'},
@@ -54,7 +58,10 @@ test('checkReference finds the target of a reference, or explains the problem', 
   expect(checkReference('nkey', import.meta.filename)).toEqual({state: 'OK'})
   expect(checkReference('nkey', `file://${import.meta.filename}`)).toEqual({state: 'OK'})
   expect(checkReference('nkey', 'file://host/x')).toMatchObject({state: 'ERROR'})
-  expect(checkReference('ca', '~/x')).toMatchObject({state: 'ERROR', reason: '~/x: there is no such file'})
+  expect(checkReference('ca', '~/x')).toMatchObject({
+    state: 'ERROR',
+    reason: '~/x: there is no such file',
+  })
   expect(checkReference('ca', import.meta.dirname)).toMatchObject({
     state: 'ERROR',
     reason: expect.stringContaining('not a file'),
@@ -63,11 +70,19 @@ test('checkReference finds the target of a reference, or explains the problem', 
 
 describe('settings from flags and variables', () => {
   test('a flag takes precedence over its variable, and empty variables are ignored', () => {
-    const env = {NATS_URL: 'a', NATS_USER: 'b', NATS_TOKEN: '', NATS_TIMEOUT: '1s', NATS_CONTEXT: 'c'}
-    expect(givenSettings({server: 'x', tlsfirst: false, timeout: '2s', password: ''}, env)).toEqual({
-      settings: {url: 'x', user: 'b', tls_first: false, password: ''},
-      variables: ['NATS_USER'],
-    })
+    const env = {
+      NATS_URL: 'a',
+      NATS_USER: 'b',
+      NATS_TOKEN: '',
+      NATS_TIMEOUT: '1s',
+      NATS_CONTEXT: 'c',
+    }
+    expect(givenSettings({server: 'x', tlsfirst: false, timeout: '2s', password: ''}, env)).toEqual(
+      {
+        settings: {url: 'x', user: 'b', tls_first: false, password: ''},
+        variables: ['NATS_USER'],
+      },
+    )
   })
 
   test('a user without a password is a token, unless the context has one', () => {
@@ -97,12 +112,18 @@ describe('YAML', () => {
 
   test('preserves every context', () => {
     expect(contextFromYaml(contextToYaml('x', odd))).toEqual({context: odd, leftOut: []})
-    expect(contextFromYaml(contextToYaml('a\u0085b', emptyContext))).toEqual({context: emptyContext, leftOut: []})
+    expect(contextFromYaml(contextToYaml('a\u0085b', emptyContext))).toEqual({
+      context: emptyContext,
+      leftOut: [],
+    })
   })
 
-  test.each(['', '# only a comment\n', 'user:\nurl: ~\ndescription: null\ntls_first:\nwindows_ca_certs_match:\n'])(
-    '%j sets nothing',
-    (text) => expect(contextFromYaml(text)).toEqual({context: emptyContext, leftOut: []}),
+  test.each([
+    '',
+    '# only a comment\n',
+    'user:\nurl: ~\ndescription: null\ntls_first:\nwindows_ca_certs_match:\n',
+  ])('%j sets nothing', (text) =>
+    expect(contextFromYaml(text)).toEqual({context: emptyContext, leftOut: []}),
   )
 
   test.each([

@@ -3,7 +3,9 @@ import {withoutNames} from '../../../src/lib/diagnosis/audit/archive-file.ts'
 import {type Answer, readAnswer} from '../../../src/lib/system/answer.ts'
 
 const kept = (data: object) => {
-  const answer = readAnswer(JSON.stringify({server: {name: 'N1', metadata: {name: 'shop'}}, data})) as Answer
+  const answer = readAnswer(
+    JSON.stringify({server: {name: 'N1', metadata: {name: 'shop'}}, data}),
+  ) as Answer
   return JSON.parse(withoutNames(answer))
 }
 

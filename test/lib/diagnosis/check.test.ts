@@ -2,8 +2,17 @@ import {expect, test} from 'vitest'
 import {checkReplicas, checkUsage} from '../../../src/lib/diagnosis/check/jetstream.ts'
 import {renderMetrics} from '../../../src/lib/diagnosis/check/prometheus.ts'
 import {renderNagios, renderNagiosSummary} from '../../../src/lib/diagnosis/check/render.ts'
-import {type CheckResult, type CheckTarget, findWorstLevel} from '../../../src/lib/diagnosis/check/run.ts'
-import {checkServer, type Demands, meta, type ServerLimits} from '../../../src/lib/diagnosis/check/servers.ts'
+import {
+  type CheckResult,
+  type CheckTarget,
+  findWorstLevel,
+} from '../../../src/lib/diagnosis/check/run.ts'
+import {
+  checkServer,
+  type Demands,
+  meta,
+  type ServerLimits,
+} from '../../../src/lib/diagnosis/check/servers.ts'
 import {readVariables} from '../../../src/lib/diagnosis/servers.ts'
 import {
   type CheckStatus,
@@ -33,7 +42,9 @@ test.each<[warn: number | undefined, critical: number | undefined, limits: objec
 )
 
 test('rejects an alert before its warning, unless low values can be bad', () => {
-  expect(() => readLimits({a: 2, b: 1}, 'a', 'b')).toThrow('--a is above --b: the warning would come after the alert')
+  expect(() => readLimits({a: 2, b: 1}, 'a', 'b')).toThrow(
+    '--a is above --b: the warning would come after the alert',
+  )
   expect(() => readLimits({a: 1, b: 2}, 'a', 'b', {isLow: true})).toThrow('--a is below --b')
   expect(readLimits({a: 2, b: 1}, 'a', 'b', {})).toMatchObject({warn: 2, critical: 1})
 })
@@ -63,9 +74,18 @@ const summary = ({statuses, measures}: CheckVerdict) => ({
 })
 
 const stream = (name: string, consumers: number, cluster?: object, config: object = {}) =>
-  readStreamInfo({config: {name, num_replicas: 1, ...config}, state: {consumer_count: consumers}, cluster})
+  readStreamInfo({
+    config: {name, num_replicas: 1, ...config},
+    state: {consumer_count: consumers},
+    cluster,
+  })
 
-const LIMITS = {memory: {}, storage: {warn: 75, critical: 90}, streams: {critical: 100}, consumers: {warn: 50}}
+const LIMITS = {
+  memory: {},
+  storage: {warn: 75, critical: 90},
+  streams: {critical: 100},
+  consumers: {warn: 50},
+}
 
 test('checks the usage of account limits', () => {
   const limits = {max_memory: -1, max_storage: 1000, max_streams: 2, max_consumers: 20}
@@ -91,25 +111,44 @@ test('checks the usage of account limits', () => {
 })
 
 test('checks the tier with the highest usage', () => {
-  const tier = (storage: number, max_storage: number) => ({storage, streams: 1, limits: {max_storage}})
+  const tier = (storage: number, max_storage: number) => ({
+    storage,
+    streams: 1,
+    limits: {max_storage},
+  })
+
   const usage = {storage: 190, tiers: {R1: tier(100, 1000), R3: tier(90, 100)}}
-  expect(summary(checkUsage(usage, undefined, LIMITS)).statuses).toEqual(['critical: storage: 90 B of 100 B (90%)'])
+  expect(summary(checkUsage(usage, undefined, LIMITS)).statuses).toEqual([
+    'critical: storage: 90 B of 100 B (90%)',
+  ])
 })
 
 test('checks the consumers of each stream with the lowest of its limits', () => {
-  const found = (info: AccountInfo, ...streams: StreamInfo[]) => summary(checkUsage(info, streams, LIMITS)).statuses
+  const found = (info: AccountInfo, ...streams: StreamInfo[]) =>
+    summary(checkUsage(info, streams, LIMITS)).statuses
   const tier = (max_consumers: number) => ({limits: {max_consumers}})
   const tiers = {R1: tier(4), R3: tier(20)}
-  const [one, three] = [stream('ONE', 2), stream('THREE', 9, undefined, {num_replicas: 3})]
+  const one = stream('ONE', 2)
+  const three = stream('THREE', 9, undefined, {num_replicas: 3})
   expect(found({tiers}, three)).toEqual(['ok: consumers: 9 of 20 (45%)'])
   expect(found({tiers}, three, one)).toEqual(['warning: consumers: 2 of 4 (50%)'])
   expect(found({tiers: {R1: tier(4)}}, three)).toEqual([])
+
   // The limit of the account can be lowered when there already are streams.
-  expect(found(tier(4), stream('OWN', 3, undefined, {max_consumers: 8}))).toEqual(['warning: consumers: 3 of 4 (75%)'])
+  expect(found(tier(4), stream('OWN', 3, undefined, {max_consumers: 8}))).toEqual([
+    'warning: consumers: 3 of 4 (75%)',
+  ])
 })
 
 test('checks the replicas of all streams', () => {
-  const peer = (changes: object = {}) => ({name: 'n2', current: true, active: 1e9, lag: 0, ...changes})
+  const peer = (changes: object = {}) => ({
+    name: 'n2',
+    current: true,
+    active: 1e9,
+    lag: 0,
+    ...changes,
+  })
+
   const cluster = (...replicas: object[]) => ({name: 'C1', leader: 'n1', replicas})
   const items = [
     stream('GOOD', 0, cluster(peer(), peer()), {num_replicas: 3}),
@@ -119,6 +158,7 @@ test('checks the replicas of all streams', () => {
     stream('SILENT', 0, cluster(peer({active: 5e9})), {num_replicas: 2}),
     stream('HEADLESS', 0, {name: 'C1', replicas: [peer()]}, {num_replicas: 2}),
   ]
+
   const verdict = checkReplicas({items, missing: ['GONE'], offline: {}}, {lag: 200, silence: 5000})
   expect(summary(verdict)).toEqual({
     statuses: [
@@ -136,7 +176,10 @@ test('checks the replicas of all streams', () => {
       replicas_fail: 5,
     },
   })
-  expect(verdict.measures.find(({name}) => name === 'replicas_lagged')).toMatchObject({critical: 200})
+  expect(verdict.measures.find(({name}) => name === 'replicas_lagged')).toMatchObject({
+    critical: 200,
+  })
+
   expect(verdict.measures.find(({name}) => name === 'replicas_not_seen')).toEqual({
     name: 'replicas_not_seen',
     value: 1,
@@ -145,7 +188,14 @@ test('checks the replicas of all streams', () => {
 })
 
 const DAY = 86_400_000
-const NONE: ServerLimits = {cpu: {}, mem: {}, connections: {}, subscriptions: {}, uptime: {}, certificates: {}}
+const NONE: ServerLimits = {
+  cpu: {},
+  mem: {},
+  connections: {},
+  subscriptions: {},
+  uptime: {},
+  certificates: {},
+}
 /** The clock of the server is an hour behind ours. */
 const NOW = Date.now() - 3_600_000
 const at = (time: number) => new Date(time).toISOString()
@@ -171,7 +221,9 @@ const answer = (changes: object = {}) =>
 const facts = (changes?: object) => readVariables(answer(changes))
 
 const found = (limits: Partial<ServerLimits>, demands: Demands = {}, changes?: object) =>
-  checkServer(facts(changes), {...NONE, ...limits}, demands).statuses.map(({level, text}) => `${level}: ${text}`)
+  checkServer(facts(changes), {...NONE, ...limits}, demands).statuses.map(
+    ({level, text}) => `${level}: ${text}`,
+  )
 
 test('the uptime uses the clock of the server', () => {
   const {measures} = checkServer(facts(), NONE, {})
@@ -187,6 +239,7 @@ test('only limits and requirements have a status', () => {
     'warning: CPU 12.5%',
     'ok: memory 24 MiB',
   ])
+
   expect(found({}, {'js-required': true, 'auth-required': true, 'tls-required': true})).toEqual([
     'ok: JetStream enabled',
     'ok: Authentication required',
@@ -231,8 +284,12 @@ test('Nagios output is one line with one bar', () =>
 
 test('lower bounds end with a colon', () => {
   const shown = (measure: Partial<Measure>) =>
-    renderNagios(result({statuses: [], measures: [{name: 'a', value: 1, help: '', ...measure}]})).split(' | ')[1]
-  expect(shown({warn: 600, critical: 60, isLow: true, unit: 's'})).toBe('a=1.0000s;600.0000:;60.0000:')
+    renderNagios(
+      result({statuses: [], measures: [{name: 'a', value: 1, help: '', ...measure}]}),
+    ).split(' | ')[1]
+  expect(shown({warn: 600, critical: 60, isLow: true, unit: 's'})).toBe(
+    'a=1.0000s;600.0000:;60.0000:',
+  )
   expect(shown({critical: 60, isLow: true})).toBe('a=1;;60:')
   expect(shown({warn: 6, critical: 5})).toBe('a=1;6:;5:')
   expect(shown({warn: 5, critical: 6})).toBe('a=1;5;6')
@@ -251,7 +308,9 @@ CRITICAL to's =¦2: ORDERS Crit:a ¦ b c OK:3 peers | 'to''s _¦2::used'=7%`))
 
 test('a metric of two checks is described once, with a series for each', async () => {
   const results = ['a"', 'b'].map((name) => result({name, measures: result().measures.slice(2)}))
-  expect((await renderMetrics(results, 'x')).split('\n').filter((line) => line.includes('_used'))).toEqual([
+  expect(
+    (await renderMetrics(results, 'x')).split('\n').filter((line) => line.includes('_used')),
+  ).toEqual([
     '# HELP x_stream_used Used',
     '# TYPE x_stream_used gauge',
     'x_stream_used{item="ORDERS",check="a\\""} 7',
@@ -273,7 +332,9 @@ const servers: Pick<Servers, 'ask'> = {
   async ask(_question, read) {
     for (const name of ['hub', 'leaf']) {
       const meta_cluster = {name: name.toUpperCase(), leader: name}
-      read(readAnswer(JSON.stringify({server: {name, domain: name}, data: {meta_cluster}})) as Answer)
+      read(
+        readAnswer(JSON.stringify({server: {name, domain: name}, data: {meta_cluster}})) as Answer,
+      )
     }
     return {faults: [], active: 2}
   },

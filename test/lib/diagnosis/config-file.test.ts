@@ -12,8 +12,14 @@ const read = (text: string) => {
   const file = join(temporaryFolder(), 'checks.yaml')
   writeFileSync(file, text)
   const checks = readChecks(file, async (name) => {
-    if (name !== undefined && name !== 'prod') throw new NotFoundError(`context not found: "${name}"`)
-    return resolveSettings({}, {}, name === undefined ? undefined : {name, context: {url: 'nats://prod:4222'}})
+    if (name !== undefined && name !== 'prod') {
+      throw new NotFoundError(`context not found: "${name}"`)
+    }
+    return resolveSettings(
+      {},
+      {},
+      name === undefined ? undefined : {name, context: {url: 'nats://prod:4222'}},
+    )
   })
   return checks.catch((error) => {
     throw new Error(error.message.replaceAll(file, 'F'))
@@ -30,6 +36,7 @@ test('reads the name, kind, properties and context of checks', async () => {
       - {name: js, kind: jetstream, properties: {replicas: false}}
       - {name: all, kind: jetstream}
   `)
+
   expect(checks.map(({name, check, ready}) => [name, check.suite, ready.item])).toEqual([
     ['orders', 'stream', 'ORDERS'],
     ['js', 'jetstream', 'JetStream'],

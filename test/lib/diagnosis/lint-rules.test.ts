@@ -98,18 +98,25 @@ function problems(
     cluster: cluster ?? STREAM_INFO.cluster,
     mirror,
   }
+
   const all = consumers.map(({config, ...more}) => ({
     ...CONSUMER_INFO,
     ...more,
     config: {...CONSUMER_INFO.config, ...config},
   }))
+
   const setup = createLintSetup(stream as StreamInfo, all, {twins, orphans, domain: 'leaf'})
   return RULES[rule].find(setup, {idle: 30 * 86_400_000})
 }
 
 /** Problems of each rule, with the evidence and the commands that fix them. */
 const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
-  ['leader', {cluster: {name: 'C1', replicas: []}}, 'has no leader: nothing can be read or written', 'stream info S'],
+  [
+    'leader',
+    {cluster: {name: 'C1', replicas: []}},
+    'has no leader: nothing can be read or written',
+    'stream info S',
+  ],
   [
     'leader',
     {consumers: [{cluster: {name: 'C1', replicas: []}}]},
@@ -122,17 +129,33 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'is blocked: max ack pending (1,000) reached',
     'consumer info S C',
   ],
-  ['lost', {state: {lost: {msgs: [7, 8]}}}, 'has lost 2 messages from its storage', 'stream info S'],
+  [
+    'lost',
+    {state: {lost: {msgs: [7, 8]}}},
+    'has lost 2 messages from its storage',
+    'stream info S',
+  ],
   [
     'full',
     {config: {max_msgs: 100, discard: 'new'}},
     'has 100% of its 100 messages; new messages are refused at the limit',
     'stream info S',
   ],
-  ['mirrors', {mirror: {name: 'X', active: 300e9}}, 'has not heard from X for 5m0s', 'stream info S'],
+  [
+    'mirrors',
+    {mirror: {name: 'X', active: 300e9}},
+    'has not heard from X for 5m0s',
+    'stream info S',
+  ],
   [
     'lagging-replicas',
-    {cluster: {name: 'C1', leader: 'N1', replicas: [{name: 'N2', current: false, active: 1e6, lag: 1000}]}},
+    {
+      cluster: {
+        name: 'C1',
+        leader: 'N1',
+        replicas: [{name: 'N2', current: false, active: 1e6, lag: 1000}],
+      },
+    },
     'has an outdated replica: N2, 1,000 operations behind',
     'stream info S',
   ],
@@ -149,7 +172,12 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'is paused until unknown',
     'consumer resume S C',
   ],
-  ['thresholds', {config: {metadata: {'io.nats.monitor.msgs-warn': '100'}}}, '100 messages', 'stream info S'],
+  [
+    'thresholds',
+    {config: {metadata: {'io.nats.monitor.msgs-warn': '100'}}},
+    '100 messages',
+    'stream info S',
+  ],
   [
     'dead-letters',
     {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.ORDERS.>']}},
@@ -176,7 +204,10 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ],
   [
     'work-queue',
-    {config: {retention: 'workqueue'}, consumers: [{name: 'A', config: {filter_subject: 's.a'}}, {name: 'B'}]},
+    {
+      config: {retention: 'workqueue'},
+      consumers: [{name: 'A', config: {filter_subject: 's.a'}}, {name: 'B'}],
+    },
     'A and B both receive s.a',
     'consumer rm S A',
   ],
@@ -216,7 +247,14 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'copies',
     {
       config: {mirror: {name: 'S', external: {api: '$JS.hub.API'}}},
-      twins: [{subject: 's.>', origin: 'S', domain: 'hub', store: {name: 'OWN', subjects: ['own', 's.new']}}],
+      twins: [
+        {
+          subject: 's.>',
+          origin: 'S',
+          domain: 'hub',
+          store: {name: 'OWN', subjects: ['own', 's.new']},
+        },
+      ],
     },
     'copies s.> from S of domain hub, but OWN stores it here, too',
     'stream edit OWN --subjects own,leaf.s.new',
@@ -238,7 +276,10 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ['even-replicas', {config: {num_replicas: 4}}, 'has 4 replicas', 'stream edit S --replicas 3'],
   [
     'max-deliver',
-    {config: {retention: 'workqueue'}, consumers: [{config: {max_deliver: -1, backoff: Array(12).fill(1e9)}}]},
+    {
+      config: {retention: 'workqueue'},
+      consumers: [{config: {max_deliver: -1, backoff: Array(12).fill(1e9)}}],
+    },
     'has no delivery limit',
     'consumer edit S C --max-deliver 13',
   ],
@@ -309,7 +350,12 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'orphans',
     {
       config: {name: 'OBJ_FILES'},
-      orphans: [1, 2].map((chunks) => ({subject: `$O.FILES.C.${chunks}`, chunks, size: 1000, newest: NOW})),
+      orphans: [1, 2].map((chunks) => ({
+        subject: `$O.FILES.C.${chunks}`,
+        chunks,
+        size: 1000,
+        newest: NOW,
+      })),
     },
     'has 3 orphaned chunks (2.0 KiB)',
     'object del FILES --orphans',
@@ -337,16 +383,28 @@ const HEALTHY: [StreamRule, Change][] = [
   ['mirrors', {mirror: {name: 'X', active: 1e9, lag: 5}}],
   [
     'lagging-replicas',
-    {cluster: {name: 'C1', leader: 'N1', replicas: [{name: 'N2', current: false, active: 1e6, lag: 999}]}},
+    {
+      cluster: {
+        name: 'C1',
+        leader: 'N1',
+        replicas: [{name: 'N2', current: false, active: 1e6, lag: 999}],
+      },
+    },
   ],
   ['no-client', {}],
   ['no-client', {consumers: [{num_waiting: 0, num_ack_pending: 0}]}],
-  ['no-client', {consumers: [{num_waiting: 0, num_ack_pending: 0, paused: true, delivered: {}, ack_floor: {}}]}],
+  [
+    'no-client',
+    {consumers: [{num_waiting: 0, num_ack_pending: 0, paused: true, delivered: {}, ack_floor: {}}]},
+  ],
   ['redelivered', {}],
   ['paused', {}],
   ['thresholds', {config: {metadata: {'io.nats.monitor.msgs-warn': '99'}}}],
   ['dead-letters', {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.>']}}],
-  ['dead-letters', {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.>']}, state: {messages: 0}}],
+  [
+    'dead-letters',
+    {config: {subjects: ['$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.>']}, state: {messages: 0}},
+  ],
   ['interest', {config: {retention: 'interest'}}],
   ['interest', {state: {consumer_count: 0}}],
   ['work-queue', {consumers: [{}, {name: 'OTHER'}]}],
@@ -357,10 +415,27 @@ const HEALTHY: [StreamRule, Change][] = [
       consumers: [{config: {filter_subject: 's.a'}}, {name: 'B', config: {filter_subject: 's.b'}}],
     },
   ],
-  ['copies', {config: {sources: [{name: 'X', filter_subject: 'a'}, {name: 'X', filter_subject: 'b'}, {name: 'Y'}]}}],
-  ['copies', {config: {sources: [{name: 'X'}, {name: 'X', subject_transforms: [{src: '>', dest: 'copy.>'}]}]}}],
+  [
+    'copies',
+    {
+      config: {
+        sources: [{name: 'X', filter_subject: 'a'}, {name: 'X', filter_subject: 'b'}, {name: 'Y'}],
+      },
+    },
+  ],
+  [
+    'copies',
+    {
+      config: {
+        sources: [{name: 'X'}, {name: 'X', subject_transforms: [{src: '>', dest: 'copy.>'}]}],
+      },
+    },
+  ],
   ['copies', {config: {sources: [{name: 'X'}, {name: 'X', external: {api: '$JS.hub.API'}}]}}],
-  ['filters', {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 's.new'}}]}],
+  [
+    'filters',
+    {consumers: [{num_pending: 0, num_ack_pending: 0, config: {filter_subject: 's.new'}}]},
+  ],
   ['filters', {consumers: [{num_pending: 5, config: {filter_subject: 'old.>'}}]}],
   [
     'filters',
@@ -380,7 +455,10 @@ const HEALTHY: [StreamRule, Change][] = [
   ['ack-wait', {}],
   ['ack-wait', {consumers: [{num_redelivered: 2, config: {backoff: [1e9]}}]}],
   // Without clients, a longer ack wait does not help.
-  ['ack-wait', {consumers: [{num_redelivered: 2, ack_floor: {last_active: '2026-12-18T14:00:00Z'}}]}],
+  [
+    'ack-wait',
+    {consumers: [{num_redelivered: 2, ack_floor: {last_active: '2026-12-18T14:00:00Z'}}]},
+  ],
   ['ack-pending', {consumers: [{config: {max_ack_pending: -1}, num_ack_pending: 5000}]}],
   // Clients fail to process their messages.
   ['ack-pending', {consumers: [{num_ack_pending: 1000, num_redelivered: 1000}]}],
@@ -391,12 +469,18 @@ const HEALTHY: [StreamRule, Change][] = [
   ['ephemerals', {consumers: Array(120).fill({config: {durable_name: undefined}})}],
   [
     'ephemerals',
-    {config: {max_consumers: 500}, consumers: Array(120).fill({num_waiting: 0, config: {durable_name: ''}})},
+    {
+      config: {max_consumers: 500},
+      consumers: Array(120).fill({num_waiting: 0, config: {durable_name: ''}}),
+    },
   ],
   ['duplicate-window', {config: {max_msgs: 100}}],
   ['duplicate-window', {config: {duplicate_window: 7200e9}}],
   ['tokens', {config: {subjects: ['1.2.3.4.5.6.7.8.9.10.11.12.13.14.15.>']}}],
-  ['history', {config: {name: 'KV_B', max_msgs_per_subject: 64}, state: {messages: 640, num_subjects: 10}}],
+  [
+    'history',
+    {config: {name: 'KV_B', max_msgs_per_subject: 64}, state: {messages: 640, num_subjects: 10}},
+  ],
   ['history', {state: {messages: 6400, num_subjects: 100}}],
   ['orphans', {config: {name: 'OBJ_FILES'}}],
 ]
@@ -410,15 +494,20 @@ test('a blocked consumer is critical unless its clients still acknowledge messag
     problems('blocked', {consumers: [{num_ack_pending: 1000, ...consumer}]})[0]?.severity
   expect(severity({})).toBe('warning')
   expect(severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}})).toBe('critical')
-  expect(severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}, config: {ack_wait: 600e9}})).toBe('warning')
+  expect(
+    severity({ack_floor: {last_active: '2026-12-18T15:58:00Z'}, config: {ack_wait: 600e9}}),
+  ).toBe('warning')
   expect(severity({ack_floor: {}, num_pending: 0})).toBe('critical')
 })
 
 test('a general problem is left out if a more specific check explains it, but never a critical one', () => {
   const found = (consumer: object) => {
     const setup = createLintSetup(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
-    return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(({check}) => check)
+    return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(
+      ({check}) => check,
+    )
   }
+
   expect(found({num_redelivered: 1})).toEqual(['ack-wait'])
   expect(found({num_ack_pending: 1000})).toEqual(['ack-pending'])
   expect(found({num_ack_pending: 1000, ack_floor: {}})).toEqual(['blocked'])
@@ -428,19 +517,40 @@ test('a general problem is left out if a more specific check explains it, but ne
 
 test('each rule is in both tables', () => {
   const names = Object.keys(RULES).sort()
-  for (const table of [FOUND, HEALTHY]) expect([...new Set(table.map(([rule]) => rule))].sort()).toEqual(names)
+  for (const table of [FOUND, HEALTHY]) {
+    expect([...new Set(table.map(([rule]) => rule))].sort()).toEqual(names)
+  }
 })
 
 test('supports numbers above 2^53, and empty answers', () => {
   const huge = {messages: 2n ** 63n, bytes: 2n ** 63n, num_subjects: 2n ** 62n}
-  const config = {ack_wait: 2n ** 62n, max_ack_pending: 2n ** 62n, max_batch: 2n ** 62n, backoff: null}
+  const config = {
+    ack_wait: 2n ** 62n,
+    max_ack_pending: 2n ** 62n,
+    max_batch: 2n ** 62n,
+    backoff: null,
+  }
+
   const consumers = [
-    {num_redelivered: 2n ** 60n, num_ack_pending: 2n ** 61n, ack_floor: {stream_seq: 2n ** 60n}, config},
+    {
+      num_redelivered: 2n ** 60n,
+      num_ack_pending: 2n ** 61n,
+      ack_floor: {stream_seq: 2n ** 60n},
+      config,
+    },
   ]
+
   for (const rule of Object.keys(RULES) as StreamRule[]) {
-    const change = {config: {max_age: 0, duplicate_window: 2n ** 62n, max_msgs: 2n ** 62n}, state: huge, consumers}
-    for (const {evidence} of problems(rule, change))
+    const change = {
+      config: {max_age: 0, duplicate_window: 2n ** 62n, max_msgs: 2n ** 62n},
+      state: huge,
+      consumers,
+    }
+
+    for (const {evidence} of problems(rule, change)) {
       expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
+    }
+
     const empty = {
       stream: pick({}, STREAM as object),
       consumers: [pick({}, CONSUMER as object)],
@@ -449,8 +559,10 @@ test('supports numbers above 2^53, and empty answers', () => {
       health: [],
       domain: '',
     }
-    for (const {evidence} of RULES[rule].find(empty as unknown as LintSetup, {idle: 0}))
+
+    for (const {evidence} of RULES[rule].find(empty as unknown as LintSetup, {idle: 0})) {
       expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
+    }
   }
 })
 

@@ -13,6 +13,7 @@ test('chunks without an object are abandoned after a day', async () => {
   await nats('object add FILES')
   await nats('object put FILES - --name whole', {stdin: 'content'})
   await (await connectTo(url)).store([{subject: '$O.FILES.C.lost', body: 'part'}])
+
   const settings = resolveSettings({server: url}, {})
   const connection = await openConnection(settings, {warn: () => {}})
   atEnd(() => closeConnection(connection))

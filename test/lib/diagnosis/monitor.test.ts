@@ -68,12 +68,18 @@ describe('monitorStream', () => {
       {name: 'n3', current: true, active: 30 * second, lag: 200},
     ],
   }
+
   const sources = [
     {name: 'EU', lag: 5, active: second},
     {name: 'US', lag: 0, active: -1},
   ]
+
   const stream = (changes: object = {}, metadata?: object) =>
-    readStreamInfo({config: {name: 'S', metadata}, state: {messages: 2, num_subjects: 1}, ...changes})
+    readStreamInfo({
+      config: {name: 'S', metadata},
+      state: {messages: 2, num_subjects: 1},
+      ...changes,
+    })
 
   test('has no statuses without thresholds', () =>
     expect(summary(monitorStream(stream({cluster, sources})))).toEqual({
@@ -118,7 +124,11 @@ describe('monitorStream', () => {
     ],
     [{'peer-seen-critical': 30_000}, {cluster}, ['critical: 1 replica not seen: n3 for 30.00s']],
     // The lag of a lost replica is unknown, so there is no OK status.
-    [{'peer-lag-critical': 1}, {cluster: {...cluster, replicas: [{name: 'n2', current: false, lag: 0}]}}, []],
+    [
+      {'peer-lag-critical': 1},
+      {cluster: {...cluster, replicas: [{name: 'n2', current: false, lag: 0}]}},
+      [],
+    ],
     [
       {'peer-seen-critical': 1},
       {cluster: {...cluster, replicas: [{name: 'n2', current: false, active: 0}]}},
@@ -131,7 +141,11 @@ describe('monitorStream', () => {
     [{'lag-critical': 5}, {sources}, ['critical: 1 source behind: EU by 5']],
     [{'lag-critical': 6}, {sources}, ['ok: sources are current']],
     [{'seen-critical': 5000}, {sources}, ['critical: 1 source not seen: US ever']],
-    [{'lag-critical': 9}, {mirror: {name: 'O', lag: 9, active: 0}}, ['critical: 1 source behind: O by 9']],
+    [
+      {'lag-critical': 9},
+      {mirror: {name: 'O', lag: 9, active: 0}},
+      ['critical: 1 source behind: O by 9'],
+    ],
   ])('%j', (thresholds, changes, statuses) =>
     expect(summary(monitorStream(stream(changes), thresholds)).statuses).toEqual(statuses),
   )
@@ -140,9 +154,13 @@ describe('monitorStream', () => {
     [second, 1],
     [-1, -1],
   ])('measures the lag of a mirror that was active %i ns ago', (active, shown) => {
-    const {measures} = monitorStream(stream({mirror: {name: 'O', lag: 9, active}}), {'seen-critical': 5000})
+    const {measures} = monitorStream(stream({mirror: {name: 'O', lag: 9, active}}), {
+      'seen-critical': 5000,
+    })
     expect(measures).toContainEqual(expect.objectContaining({name: 'lag', value: 9}))
-    expect(measures).toContainEqual(expect.objectContaining({name: 'active', value: shown, unit: 's', critical: 5}))
+    expect(measures).toContainEqual(
+      expect.objectContaining({name: 'active', value: shown, unit: 's', critical: 5}),
+    )
   })
 
   test('lists five names at most', () => {
@@ -153,7 +171,9 @@ describe('monitorStream', () => {
   })
 
   const saved = (entries: object) =>
-    Object.fromEntries(Object.entries(entries).map(([key, value]) => [`io.nats.monitor.${key}`, value]))
+    Object.fromEntries(
+      Object.entries(entries).map(([key, value]) => [`io.nats.monitor.${key}`, value]),
+    )
 
   test.each<[object, StreamThresholds, string[]]>([
     [{'msgs-critical': '2'}, {}, ['critical: 2 messages']],
@@ -173,7 +193,9 @@ describe('monitorStream', () => {
       ],
     ],
   ])('metadata %j with flags %j', (metadata, given, statuses) =>
-    expect(summary(monitorStream(stream({cluster}, saved(metadata)), given)).statuses).toEqual(statuses),
+    expect(summary(monitorStream(stream({cluster}, saved(metadata)), given)).statuses).toEqual(
+      statuses,
+    ),
   )
 })
 

@@ -16,11 +16,15 @@ test('the built-in table is valid', () => {
 })
 
 test('help texts only mention existing commands and flags', () => {
-  const known = new Set([...Object.keys(globalFlags), ...commands.flatMap(({flags}) => Object.keys(flags))])
+  const known = new Set([
+    ...Object.keys(globalFlags),
+    ...commands.flatMap(({flags}) => Object.keys(flags)),
+  ])
   const help = codes.map(({help}) => help).join(' ')
   const lines = [...help.matchAll(/`nats ([^`]+)`/g)].map((match) => match[1]!)
   const flags = [...help.matchAll(/--([a-z-]+)/g)].map((match) => match[1]!)
   expect(lines.length).toBeGreaterThan(30)
+
   for (const line of lines) {
     const request = interpret(splitWords(line), index)
     const command = commands.find(({id}) => request.kind === 'run' && id === request.id)
@@ -31,6 +35,7 @@ test('help texts only mention existing commands and flags', () => {
       line,
     ).toEqual([])
   }
+
   expect(flags.filter((flag) => !known.has(flag) && !['jetstream'].includes(flag))).toEqual([])
 })
 
@@ -40,7 +45,11 @@ const PUSH = {deliver_subject: 'd'}
 
 /** Rejected API requests, and rejected messages with their headers. */
 const REFUSED: {
-  [kind in 'stream' | 'consumer' | 'work queue' | 'message']: [code: number, subject: string, body: unknown][]
+  [kind in 'stream' | 'consumer' | 'work queue' | 'message']: [
+    code: number,
+    subject: string,
+    body: unknown,
+  ][]
 } = {
   stream: [
     [10058, 'CREATE.S', {name: 'S', subjects: ['other']}],
@@ -110,24 +119,36 @@ test('the table has the messages of the server', async () => {
   await api('STREAM.UPDATE.SEALED', {name: 'SEALED', subjects: ['sealed.>'], sealed: true})
   await createStream('FULL', {subjects: ['full'], max_msgs: 1, discard: 'new'})
   await storeNumbers('full', 1)
+
   const consumer = (stream: string, name: string, more: object = {}) => ({
     stream_name: stream,
     config: {name, ack_policy: 'explicit', ...more},
   })
   for (const stream of ['S', 'WQ']) await api(`CONSUMER.CREATE.${stream}.C`, consumer(stream, 'C'))
 
-  const rows = Object.entries(REFUSED).flatMap(([kind, cases]) => cases.map((row) => [kind, ...row] as const))
+  const rows = Object.entries(REFUSED).flatMap(([kind, cases]) =>
+    cases.map((row) => [kind, ...row] as const),
+  )
+
   for (const [kind, code, subject, body] of rows) {
     const [, stream = '', name = ''] = subject.split('.')
     const {config, ...more} = (body ?? {}) as {config?: object}
     const request: unknown = config ? {...consumer(stream, name, config), ...more} : body
-    const prefix = {stream: '$JS.API.STREAM.', consumer: '$JS.API.CONSUMER.', 'work queue': '$JS.API.CONSUMER.'}[kind]
+    const prefix = {
+      stream: '$JS.API.STREAM.',
+      consumer: '$JS.API.CONSUMER.',
+      'work queue': '$JS.API.CONSUMER.',
+    }[kind]
+
     const answer = prefix
-      ? await nc.request(prefix + subject, request ? JSON.stringify(request) : '', {timeout: 30_000})
+      ? await nc.request(prefix + subject, request ? JSON.stringify(request) : '', {
+          timeout: 30_000,
+        })
       : await nc.request(subject, 'x'.repeat(subject === 's.large' ? 200 : 1), {
           timeout: 30_000,
           headers: headersOf(body as object),
         })
+
     const {error} = answer.json<{error: {code: number; err_code: number; description: string}}>()
     const entry = codes.find(({error_code}) => error_code === code)!
     expect({subject, ...error}).toMatchObject({subject, err_code: code, code: entry.code})

@@ -54,7 +54,14 @@ const scope = {
 const stream = loadServerFields('stream')
 const {config = ANY, state = ANY} = stream
 const conns = objectType(loadServerFields('connection'), true)
-const names = objectType({config, state, info: objectType(stream, true), conns, headers: HEADERS, body: ANY})
+const names = objectType({
+  config,
+  state,
+  info: objectType(stream, true),
+  conns,
+  headers: HEADERS,
+  body: ANY,
+})
 
 const holds = (source: string) => new Condition(source, names).holds(scope)
 
@@ -148,8 +155,14 @@ describe('Condition', () => {
 
   test.each([
     ['!(state.msgs > 0)', 'no stream has the field state.msgs; did you mean messages?'],
-    ['true or config["maxAge"] > 0', 'no stream has the field config.maxAge; did you mean max_age?'],
-    ['none(info.cluster.replicas, .curent)', 'the field info.cluster.replicas[*].curent; did you mean current?'],
+    [
+      'true or config["maxAge"] > 0',
+      'no stream has the field config.maxAge; did you mean max_age?',
+    ],
+    [
+      'none(info.cluster.replicas, .curent)',
+      'the field info.cluster.replicas[*].curent; did you mean current?',
+    ],
     ['filter(info.sources, true)[0].nam == nil', 'did you mean name?'],
     ['info?.mirror?.lagg ?? true', 'did you mean lag?'],
     ['"seald" not in config', 'did you mean sealed?'],
@@ -159,13 +172,22 @@ describe('Condition', () => {
     ['messages > 0', 'unknown name messages; did you mean state.messages?'],
     ['any(info.cluster.replicas, current)', 'did you mean .current?'],
     ['.current', '# and .field need a function of a list'],
-    ['config.subjects.length > 0', 'config.subjects is a list, which has no field length; use len(…)'],
-    ['config.storage != "File"', 'no stream has the value File in config.storage; did you mean file?'],
+    [
+      'config.subjects.length > 0',
+      'config.subjects is a list, which has no field length; use len(…)',
+    ],
+    [
+      'config.storage != "File"',
+      'no stream has the value File in config.storage; did you mean file?',
+    ],
     ['config.storage not in ["file", "mem"]', 'did you mean memory?'],
     ['config.storage == "file" or "memory"', '"memory" is a text, which is neither true nor false'],
     ['config.subjects != "a"', 'to look for an item, write "a" in config.subjects'],
     ['"ORD" not in config.name', 'write config.name contains "ORD"'],
-    ['state.messages != "many"', 'state.messages is a number and "many" is a text, so they cannot be compared'],
+    [
+      'state.messages != "many"',
+      'state.messages is a number and "many" is a text, so they cannot be compared',
+    ],
     ['state.bytes < "1GB"', 'cannot be compared'],
     ['config.name != 5', 'write "5" in quotes'],
     ['config.sealed != "true"', 'cannot be compared'],
@@ -199,13 +221,18 @@ describe('Condition', () => {
   })
 
   test('supports long lists', () => {
-    const condition = new Condition('max(list) == 149999 and min(list) == 0', objectType({list: ANY}))
+    const condition = new Condition(
+      'max(list) == 149999 and min(list) == 0',
+      objectType({list: ANY}),
+    )
     const many = {list: Array.from({length: 150_000}, (_, i) => i)}
     expect(condition.holds(many as object)).toBe(true)
   })
 
   test('only reads fields of the document', () => {
-    expect(holds('body.constructor == nil and body.list.length == nil and body.text.length == nil')).toBe(true)
+    expect(
+      holds('body.constructor == nil and body.list.length == nil and body.text.length == nil'),
+    ).toBe(true)
   })
 
   test('the guide has every function', () => {

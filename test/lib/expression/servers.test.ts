@@ -73,17 +73,25 @@ test('a filter of streams gives the answer that its author meant, or an error', 
     created: time('info.created'),
     age: duration(['config.max_age'], NANOSECONDS),
     storage: names('config.storage', 'file', 'memory', 'tape'),
-    lag: {...count('.lag', '#["lag"]'), wrap: (test: string) => `any(info.cluster.replicas, ${test})`},
+    lag: {
+      ...count('.lag', '#["lag"]'),
+      wrap: (test: string) => `any(info.cluster.replicas, ${test})`,
+    },
     level: novel('config.tiering.level'),
   }
   await checkFilters(fields, (items) => {
-    const streams = items.map(({deleted, sealed, description, created, age, storage, lag, level}, i) => ({
-      config: {name: `${i}`, sealed, description, max_age: age, storage, tiering: {level}},
-      state: {num_deleted: deleted},
-      cluster: {replicas: [{name: 'n2', lag}]},
-      created,
-    }))
-    const api = {list: async () => ({items: streams, missing: [], offline: {}})} as unknown as JetStreamApi
+    const streams = items.map(
+      ({deleted, sealed, description, created, age, storage, lag, level}, i) => ({
+        config: {name: `${i}`, sealed, description, max_age: age, storage, tiering: {level}},
+        state: {num_deleted: deleted},
+        cluster: {replicas: [{name: 'n2', lag}]},
+        created,
+      }),
+    )
+
+    const api = {
+      list: async () => ({items: streams, missing: [], offline: {}}),
+    } as unknown as JetStreamApi
     return async (expression, warn) => {
       const found = await findStreams(api, {expression}, warn)
       return found.items.map(({config}) => Number(config.name)).sort((a, b) => a - b)
@@ -109,7 +117,8 @@ test('a filter of consumers gives the answer that its author meant, or an error'
       paused,
       level,
     })) as unknown as ConsumerInfo[]
-    return (expression, warn) => consumerFilter({expression}, warn)(infos).map((info) => infos.indexOf(info))
+    return (expression, warn) =>
+      consumerFilter({expression}, warn)(infos).map((info) => infos.indexOf(info))
   })
 })
 
@@ -124,10 +133,14 @@ test('a filter of connections gives the answer that its author meant, or an erro
   }
   await checkFilters(fields, (items) => {
     const connections = items.map((item, cid) => ({...item, cid}))
-    const answer = {server: {id: 'N', name: 'n1', cluster: ''}, data: {connections}} as unknown as Answer
+    const answer = {
+      server: {id: 'N', name: 'n1', cluster: ''},
+      data: {connections},
+    } as unknown as Answer
+
     return async (filter, warn) => {
-      const {result, warnings = []} = await connectionReport({filter, sort: 'cid', json: true})(async (_, __, read) =>
-        read(answer),
+      const {result, warnings = []} = await connectionReport({filter, sort: 'cid', json: true})(
+        async (_, __, read) => read(answer),
       )
       warnings.forEach(warn)
       return result.map(({cid}) => Number(cid)).sort((a, b) => a - b)

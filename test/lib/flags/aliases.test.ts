@@ -15,7 +15,9 @@ test.each([
   ['--from=2h --yes', '--since=2h --force'],
   ['-ay', '-a --force'],
   ['-yas -y', '--force -a -s -y'],
-])('%s is %s', (line, replaced) => expect(replaceAliases(line.split(' '), flags).join(' ')).toBe(replaced))
+])('%s is %s', (line, replaced) =>
+  expect(replaceAliases(line.split(' '), flags).join(' ')).toBe(replaced),
+)
 
 test.each([
   '--server -y7x',
@@ -26,4 +28,6 @@ test.each([
   '--count',
   '--yes=false',
   '--from-x',
-])('%s stays as it is', (line) => expect(replaceAliases(line.split(' '), flags).join(' ')).toBe(line))
+])('%s stays as it is', (line) =>
+  expect(replaceAliases(line.split(' '), flags).join(' ')).toBe(line),
+)

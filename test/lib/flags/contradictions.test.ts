@@ -1,7 +1,14 @@
 import {describe, expect, test} from 'vitest'
 import {atMostOne, type Contradictions, refuseContradictions} from '../../../src/lib/flags/usage.ts'
 
-type Flags = {all?: boolean; last?: boolean; since?: number; ack?: boolean; raw?: boolean; tag?: string[]}
+type Flags = {
+  all?: boolean
+  last?: boolean
+  since?: number
+  ack?: boolean
+  raw?: boolean
+  tag?: string[]
+}
 
 describe('contradicting flags', () => {
   const table: Contradictions<Flags> = {raw: ['tag', 'no-ack'], 'no-ack': ['all']}
@@ -17,10 +24,13 @@ describe('contradicting flags', () => {
     expect(() => refuseContradictions(flags, table, starts)).toThrow(message)
   })
 
-  test.each<Flags>([{}, {raw: true, ack: true}, {raw: false, tag: ['a']}, {all: true, last: false}, {since: 0}])(
-    '%j are accepted',
-    (flags) => {
-      expect(() => refuseContradictions(flags, table, starts)).not.toThrow()
-    },
-  )
+  test.each<Flags>([
+    {},
+    {raw: true, ack: true},
+    {raw: false, tag: ['a']},
+    {all: true, last: false},
+    {since: 0},
+  ])('%j are accepted', (flags) => {
+    expect(() => refuseContradictions(flags, table, starts)).not.toThrow()
+  })
 })

@@ -10,7 +10,10 @@ test.each([
   ['S A 1h', {consumer: ['A'], until: '1h'}],
   ['S A B C 1h', {consumer: ['A', 'B', 'C'], until: '1h'}],
 ])('assigns the words "%s" to arguments', (line, expected) => {
-  const raw = [{type: 'flag', input: '5s'}, ...line.split(' ').map((input) => ({type: 'arg', input}))]
+  const raw = [
+    {type: 'flag', input: '5s'},
+    ...line.split(' ').map((input) => ({type: 'arg', input})),
+  ]
   const args = {}
   assignWords(declared, {args, raw: line ? raw : []})
   expect(args).toEqual(expected)

@@ -4,7 +4,10 @@ import {parseDocument} from '../../../src/lib/formats/json-file.ts'
 test.each([
   ['', 'x is empty'],
   [' \n', 'x is empty'],
-  ['```json\n{}\n```', 'x is not JSON: line 1, column 1: remove the lines with ``` around the JSON'],
+  [
+    '```json\n{}\n```',
+    'x is not JSON: line 1, column 1: remove the lines with ``` around the JSON',
+  ],
   ['{\n  // a\n}', 'x is not JSON: line 2, column 3: remove the comment; JSON has none'],
   ['# a\n{}', 'x is not JSON: line 1, column 1: remove the comment; JSON has none'],
   ['{"a": [1, 2,\n]}', 'x is not JSON: line 2, column 1: remove the comma before the ]'],
@@ -53,15 +56,23 @@ test('text that JSON.parse accepts is read, and errors have a position and a rea
     '\\',
     '/',
   ]
+
   for (let i = 0; i < 1000; i++) {
-    const text = Array.from({length: 1 + random() * 8}, () => parts[Math.floor(random() * parts.length)]).join('')
+    const text = Array.from(
+      {length: 1 + random() * 8},
+      () => parts[Math.floor(random() * parts.length)],
+    ).join('')
     let parsed: unknown
+
     try {
       parsed = JSON.parse(text)
     } catch {
-      expect(() => parseDocument('x', text), text).toThrow(/^x is (empty|not JSON: line \d+, column \d+: \S.*)$/)
+      expect(() => parseDocument('x', text), text).toThrow(
+        /^x is (empty|not JSON: line \d+, column \d+: \S.*)$/,
+      )
       continue
     }
+
     expect(parseDocument('x', text)).toEqual(parsed)
   }
 })

@@ -5,7 +5,9 @@ import {parseYaml, YamlDocument} from '../../../src/lib/formats/yaml.ts'
 function parse(text: string) {
   const lineCounter = new LineCounter()
   const document = parseYaml(text, {lineCounter, prettyErrors: false})
-  const errors = document.errors.map(({pos, message}) => `${lineCounter.linePos(pos[0]).line}: ${message}`)
+  const errors = document.errors.map(
+    ({pos, message}) => `${lineCounter.linePos(pos[0]).line}: ${message}`,
+  )
   return errors.length > 0 ? errors : document.toJS()
 }
 
@@ -33,8 +35,14 @@ test('explains code fences and further documents', () => {
 })
 
 test.each([
-  ['filter: *.paid', '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes'],
-  ['a: *b\nb: &b 1', '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes'],
+  [
+    'filter: *.paid',
+    '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes',
+  ],
+  [
+    'a: *b\nb: &b 1',
+    '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes',
+  ],
   ['a: &a {b: [*a]}', '1: this alias contains itself'],
   ['a: *', '1: Alias cannot be an empty string; put it in quotes'],
   ['a: [b, >]', '1: Plain value cannot start with block scalar indicator >; put it in quotes'],
@@ -45,12 +53,19 @@ test.each([
 })
 
 test('replaces aliases by the latest anchor before them', () => {
-  expect(parse('a: &x 1\nb: *x\nc: &x [2]\nd: [*x, *x]')).toEqual({a: 1, b: 1, c: [2], d: [[2], [2]]})
+  expect(parse('a: &x 1\nb: *x\nc: &x [2]\nd: [*x, *x]')).toEqual({
+    a: 1,
+    b: 1,
+    c: [2],
+    d: [[2], [2]],
+  })
 })
 
 test('refuses aliases that repeat billions of values', () => {
   const levels = Array.from({length: 30}, (_, i) => `a${i + 1}: &a${i + 1} [*a${i}, *a${i}]`)
-  expect(parse(['a0: &a0 [x]', ...levels].join('\n'))).toEqual(['1: aliases repeat more than 1000000 values'])
+  expect(parse(['a0: &a0 [x]', ...levels].join('\n'))).toEqual([
+    '1: aliases repeat more than 1000000 values',
+  ])
 })
 
 test('reads line ends of a single CR, and byte order marks of joined files', () => {

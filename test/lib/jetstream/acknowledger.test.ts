@@ -15,6 +15,7 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
   const second = new Promise<Msg>((resolve) => {
     nc.subscribe('second', {callback: (_, batch) => resolve(batch)})
   })
+
   async function confirm(first: Msg): Promise<void> {
     for (const batch of [first, first, await second]) {
       batch.respond()
@@ -23,18 +24,22 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
       await connection.flush()
     }
   }
+
   const confirming = new Promise<void>((resolve, reject) => {
     nc.subscribe('first', {callback: (_, batch) => void confirm(batch).then(resolve, reject)})
   })
   await nc.flush()
 
   const acknowledger = new Acknowledger(connection, {kind: '+ACK', counted: true})
-  for (const reply of ['first', 'second'])
+  for (const reply of ['first', 'second']) {
     acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0})
+  }
+
   let isConfirmed = false
   const confirmed = () => {
     isConfirmed = true
   }
+
   await acknowledger.finish(Promise.resolve(), {timeout: () => 5000, confirmed, warn() {}})
   await confirming
   expect(isConfirmed).toBe(true)

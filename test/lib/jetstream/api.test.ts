@@ -26,11 +26,14 @@ async function as(user: string) {
   connections.push(opened)
   return opened
 }
-const api = (options: object = {}, over = connection) => new JetStreamApi(over, {timeout: 2000, ...options})
+const api = (options: object = {}, over = connection) =>
+  new JetStreamApi(over, {timeout: 2000, ...options})
 
 /** Simulates an API, in which `answer` responds to the requests. */
 function simulated(answer: (request: Msg) => void) {
-  const subscription = connection.subscribe('bad.>', {callback: (_error, request) => answer(request)})
+  const subscription = connection.subscribe('bad.>', {
+    callback: (_error, request) => answer(request),
+  })
   return {
     api: api({prefix: 'bad', timeout: 300}),
     [Symbol.dispose]: () => subscription.unsubscribe(),
@@ -47,15 +50,27 @@ describe('JetStreamApi', () => {
 
   test('uses a domain, or a prefix, which takes precedence', async () => {
     expect(await api({domain: 'hub'}).request('INFO')).toMatchObject({domain: 'hub'})
-    expect(await api({domain: 'other', prefix: '$JS.hub.API'}).request('INFO')).toMatchObject({domain: 'hub'})
+    expect(await api({domain: 'other', prefix: '$JS.hub.API'}).request('INFO')).toMatchObject({
+      domain: 'hub',
+    })
   })
 
   test.each([
     ['STREAM.INFO.NONE', undefined, 3, 'stream not found (10059)'],
     ['CONSUMER.INFO.ONE.NONE', undefined, 3, 'consumer not found (10014)'],
     ['STREAM.MSG.GET.ONE', {seq: 5}, 3, 'no message found (10037)'],
-    ['STREAM.CREATE.ONE', {name: 'ONE', subjects: ['two']}, 8, 'stream name already in use with a different'],
-    ['STREAM.CREATE.TWO', {name: 'TWO', subjects: ['*']}, 8, 'subjects overlap with an existing stream (10065)'],
+    [
+      'STREAM.CREATE.ONE',
+      {name: 'ONE', subjects: ['two']},
+      8,
+      'stream name already in use with a different',
+    ],
+    [
+      'STREAM.CREATE.TWO',
+      {name: 'TWO', subjects: ['*']},
+      8,
+      'subjects overlap with an existing stream (10065)',
+    ],
     ['STREAM.CREATE.TWO', {name: 'THREE'}, 1, '(10056)'],
   ])('reports the error of the server for %s %j', async (subject, payload, exitCode, message) => {
     const error = await api()
@@ -72,26 +87,42 @@ describe('JetStreamApi', () => {
       if (asked.length === 2) request.respond('{"streams": 2}')
     })
     expect(await api({prefix: 'bad', timeout: 100_000}).request('INFO')).toEqual({streams: 2})
-    await expect(api({prefix: 'bad', timeout: 4000}).request('STREAM.DELETE.X')).rejects.toMatchObject({exitCode: 6})
+    await expect(
+      api({prefix: 'bad', timeout: 4000}).request('STREAM.DELETE.X'),
+    ).rejects.toMatchObject({exitCode: 6})
     expect(asked).toEqual(['bad.INFO', 'bad.INFO', 'bad.STREAM.DELETE.X'])
   })
 
   test('repeats a request after a temporary error, unless the repetition could change more', async () => {
-    const unavailable = '{"error": {"code": 503, "err_code": 10008, "description": "temporarily unavailable"}}'
+    const unavailable =
+      '{"error": {"code": 503, "err_code": 10008, "description": "temporarily unavailable"}}'
     let asked: string[] = []
     using _ = simulated((request) => {
       const isFirst = !asked.includes(request.subject)
       asked.push(request.subject)
       const gone = '{"error": {"code": 404, "err_code": 10059, "description": "stream not found"}}'
-      request.respond(isFirst ? unavailable : /DELETE/.test(request.subject) ? gone : '{"success": true}')
+      request.respond(
+        isFirst ? unavailable : /DELETE/.test(request.subject) ? gone : '{"success": true}',
+      )
     })
+
     const patient = api({prefix: 'bad', timeout: 10_000})
-    for (const subject of ['STREAM.PURGE.X', 'STREAM.INFO.X', 'CONSUMER.CREATE.X.C', 'STREAM.DELETE.X']) {
+    for (const subject of [
+      'STREAM.PURGE.X',
+      'STREAM.INFO.X',
+      'CONSUMER.CREATE.X.C',
+      'STREAM.DELETE.X',
+    ]) {
       asked = []
       expect(await patient.request(subject)).toEqual({success: true})
       expect(asked).toEqual([`bad.${subject}`, `bad.${subject}`])
     }
-    for (const subject of ['STREAM.LEADER.STEPDOWN.X', 'STREAM.MSG.DELETE.X', 'STREAM.PEER.REMOVE.X']) {
+
+    for (const subject of [
+      'STREAM.LEADER.STEPDOWN.X',
+      'STREAM.MSG.DELETE.X',
+      'STREAM.PEER.REMOVE.X',
+    ]) {
       asked = []
       await expect(patient.request(subject)).rejects.toMatchObject({errCode: 10008})
       expect(asked).toEqual([`bad.${subject}`])
@@ -102,7 +133,10 @@ describe('JetStreamApi', () => {
     using bad = simulated((request) =>
       request.respond('{"error": {"code": 503, "err_code": 10008, "description": "x"}}'),
     )
-    await expect(bad.api.request('STREAM.PURGE.X')).rejects.toMatchObject({errCode: 10008, exitCode: 1})
+    await expect(bad.api.request('STREAM.PURGE.X')).rejects.toMatchObject({
+      errCode: 10008,
+      exitCode: 1,
+    })
   })
 
   test('reports that JetStream is missing, not permitted, or too slow', async () => {
@@ -111,10 +145,15 @@ describe('JetStreamApi', () => {
       exitCode: 7,
       message: 'JetStream is not available: nothing answers on $JS.nowhere.API',
     })
+
     const account = expect(api({}, await as('none')).request('INFO')).rejects
     await account.toMatchObject({exitCode: 7, errCode: 10039})
     const limited = expect(api({}, await as('limited')).request('STREAM.NAMES')).rejects
-    await limited.toMatchObject({exitCode: 4, message: 'not permitted to publish to "$JS.API.STREAM.NAMES"'})
+    await limited.toMatchObject({
+      exitCode: 4,
+      message: 'not permitted to publish to "$JS.API.STREAM.NAMES"',
+    })
+
     using silent = simulated(() => {})
     const late = expect(silent.api.request('INFO')).rejects
     await late.toMatchObject({exitCode: 6, message: 'no answer to bad.INFO within 300ms'})
@@ -135,7 +174,9 @@ describe('JetStreamApi', () => {
   })
 
   test('reports the status of a response without a body', async () => {
-    using odd = simulated((request) => request.respond('', {headers: headers(409, 'Server Shutdown')}))
+    using odd = simulated((request) =>
+      request.respond('', {headers: headers(409, 'Server Shutdown')}),
+    )
     const message = 'cannot read the answer to bad.INFO: it is status 409 Server Shutdown'
     await expect(odd.api.request('INFO')).rejects.toMatchObject({message})
   })
@@ -155,7 +196,11 @@ describe('explain', () => {
     ['STREAM.PURGE.orders', 'stream not found (10059): orders', 'did you mean ORDERS?'],
     ['STREAM.MSG.GET.ORDRES', 'stream not found (10059): ORDRES', 'did you mean ORDERS?', {seq: 1}],
     ['STREAM.INFO.RETURNS', 'stream not found (10059): RETURNS', undefined],
-    ['CONSUMER.INFO.ORDERS.SHIPING', 'consumer not found (10014): ORDERS > SHIPING', 'did you mean SHIPPING?'],
+    [
+      'CONSUMER.INFO.ORDERS.SHIPING',
+      'consumer not found (10014): ORDERS > SHIPING',
+      'did you mean SHIPPING?',
+    ],
     ['CONSUMER.INFO.ORDERS.BILLING', 'consumer not found (10014): ORDERS > BILLING', undefined],
     [
       'STREAM.CREATE.NEW',
@@ -174,12 +219,17 @@ describe('explain', () => {
 
 describe('publishOne', () => {
   test('waits for a stream without a leader', async () => {
-    // `publishOne` looks up the stream only after a message without responders. From then on, the stream responds.
+    // `publishOne` looks up the stream only after a message without responders. From then on, the
+    // stream responds.
     using found = simulated((lookup) => {
-      connection.subscribe('late', {callback: (_error, message) => void message.respond('{"stream":"S","seq":7}')})
+      connection.subscribe('late', {
+        callback: (_error, message) => void message.respond('{"stream":"S","seq":7}'),
+      })
       lookup.respond('{"streams":[{"config":{"name":"S"}}]}')
     })
-    expect(await publishOne(found.api, {subject: 'late', data: Buffer.from('x')})).toMatchObject({seq: 7})
+    expect(await publishOne(found.api, {subject: 'late', data: Buffer.from('x')})).toMatchObject({
+      seq: 7,
+    })
   })
 
   test('reports that no stream stores the subject', async () => {

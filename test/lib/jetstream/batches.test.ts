@@ -20,13 +20,18 @@ async function read(messages: Fetched[], subjects: string[], first: number, last
     counts.mostConcurrent = Math.max(counts.mostConcurrent, ++counts.concurrent)
     await Promise.resolve()
     counts.concurrent--
+
     const {seq, next_by_subj: filter} = query as {seq: number; next_by_subj: string}
-    return messages.find(({frame, delivered}) => delivered.sequence >= seq && covers(filter, frame.subject))
+    return messages.find(
+      ({frame, delivered}) => delivered.sequence >= seq && covers(filter, frame.subject),
+    )
   }
+
   const sequences = []
   for await (const batch of getBatches({get, isDirect: false}, {subjects, first, last})) {
     sequences.push(...batch.map(({delivered}) => delivered.sequence))
   }
+
   return {sequences, ...counts}
 }
 
@@ -47,7 +52,10 @@ test('reads each message of a range once and in order, with a few requests for e
     const {sequences, requests} = await read(messages, subjects, first, last)
 
     const expected = messages
-      .filter(({frame}) => subjects.length === 0 || subjects.some((filter) => covers(filter, frame.subject)))
+      .filter(
+        ({frame}) =>
+          subjects.length === 0 || subjects.some((filter) => covers(filter, frame.subject)),
+      )
       .map(({delivered}) => delivered.sequence)
       .filter((one) => one >= first && one <= last)
     expect(sequences, `round ${round}`).toEqual(expected)

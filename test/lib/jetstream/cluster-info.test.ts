@@ -34,7 +34,10 @@ test('leaders are counted for each server that has any, and shown as shares of t
     {server: 'n1', cluster: 'C1', led: 1},
     {server: 'n2', cluster: 'C1', led: 2},
   ])
-  expect(String(renderLeaders(leaders, 'Consumers'))).toBe(`╭─────────────────────────────────────────────╮
+
+  expect(
+    String(renderLeaders(leaders, 'Consumers')),
+  ).toBe(`╭─────────────────────────────────────────────╮
 │              RAFT Leader Report             │
 ├────────┬─────────┬───────────┬──────────────┤
 │ Server │ Cluster │ Consumers │ Distribution │
@@ -46,7 +49,11 @@ test('leaders are counted for each server that has any, and shown as shares of t
 
 const member = (name: string, leader: string, ...peers: string[]): BalanceMember => ({
   name,
-  cluster: {name: 'C1', leader, replicas: peers.map((peer) => ({name: peer, current: !peer.endsWith('!')}))},
+  cluster: {
+    name: 'C1',
+    leader,
+    replicas: peers.map((peer) => ({name: peer, current: !peer.endsWith('!')})),
+  },
 })
 const apply = (members: BalanceMember[]) => {
   const [plan] = planBalance(members)
@@ -81,7 +88,11 @@ describe('planBalance', () => {
   })
 
   test('does not change a balanced cluster', () => {
-    const members = [member('A', 'n1', 'n2', 'n3'), member('B', 'n2', 'n1', 'n3'), member('C', 'n2', 'n1', 'n3')]
+    const members = [
+      member('A', 'n1', 'n2', 'n3'),
+      member('B', 'n2', 'n1', 'n3'),
+      member('C', 'n2', 'n1', 'n3'),
+    ]
     members.push(member('D', 'n3', 'n1', 'n2'))
     expect(planBalance(members)[0]!.moves).toEqual([])
     expect(planBalance([])).toEqual([])
@@ -89,11 +100,17 @@ describe('planBalance', () => {
 
   test('does not move the leader of a single replica, or to a server that is behind', () => {
     expect(planBalance(['A', 'B', 'C'].map((name) => member(name, 'n1')))[0]!.moves).toEqual([])
-    expect(planBalance(['A', 'B', 'C'].map((name) => member(name, 'n1', 'n2!')))[0]!.moves).toEqual([])
+    expect(planBalance(['A', 'B', 'C'].map((name) => member(name, 'n1', 'n2!')))[0]!.moves).toEqual(
+      [],
+    )
   })
 
   test('ignores streams that are not clustered or have no leader', () => {
-    const odd: BalanceMember[] = [{name: 'A', cluster: {leader: 'n1'}}, {name: 'B'}, {name: 'C', cluster: {name: 'C1'}}]
+    const odd: BalanceMember[] = [
+      {name: 'A', cluster: {leader: 'n1'}},
+      {name: 'B'},
+      {name: 'C', cluster: {name: 'C1'}},
+    ]
     expect(planBalance(odd)).toEqual([])
   })
 })

@@ -1,7 +1,12 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CONSUMER, overlay, readConfigFile, STREAM} from '../../../src/lib/jetstream/config/change.ts'
+import {
+  CONSUMER,
+  overlay,
+  readConfigFile,
+  STREAM,
+} from '../../../src/lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../../src/lib/jetstream/config/consumer-fields.ts'
 import {
   configFaults,
@@ -69,11 +74,23 @@ describe('differences', () => {
 
   test.each<[Fields, object, object]>([
     [STREAM_FIELDS, {max_msgs: -1}, {max_msgs: 0}],
-    [STREAM_FIELDS, {num_replicas: 1, discard: 'old', compression: 'none', name: 'A', subjects: ['A']}, {name: 'A'}],
+    [
+      STREAM_FIELDS,
+      {num_replicas: 1, discard: 'old', compression: 'none', name: 'A', subjects: ['A']},
+      {name: 'A'},
+    ],
     [STREAM_FIELDS, {duplicate_window: 120e9}, {duplicate_window: 0}],
     [STREAM_FIELDS, {duplicate_window: 60e9, max_age: 60e9}, {max_age: 60e9}],
-    [CONSUMER_FIELDS, {ack_policy: 'all', ack_wait: 30e9, max_ack_pending: 1000}, {ack_policy: 'all'}],
-    [CONSUMER_FIELDS, {max_waiting: 512, max_deliver: -1, replay_policy: 'instant'}, {max_deliver: 0}],
+    [
+      CONSUMER_FIELDS,
+      {ack_policy: 'all', ack_wait: 30e9, max_ack_pending: 1000},
+      {ack_policy: 'all'},
+    ],
+    [
+      CONSUMER_FIELDS,
+      {max_waiting: 512, max_deliver: -1, replay_policy: 'instant'},
+      {max_deliver: 0},
+    ],
   ])('do not include the values that a server sets for missing fields', (fields, before, after) => {
     expect(differences(before as never, after as never, fields)).toEqual([])
   })
@@ -83,6 +100,7 @@ describe('differences', () => {
       {ack_wait: 30e9, backoff: [1e9, 2e9], description: 'old'},
       {ack_wait: 60e9, description: 'new', max_deliver: 5},
     )
+
     expect(String(await renderDifferences(list, CONSUMER_FIELDS)).split('\n')).toEqual([
       'Differences (-old +new):',
       '- ack_wait: 30s',
@@ -92,6 +110,7 @@ describe('differences', () => {
       '+ description: "new"',
       '+ max_deliver: 5',
     ])
+
     const nested = differences({consumer_limits: {inactive_threshold: 60e9}}, {})
     expect(String(await renderDifferences(nested, STREAM_FIELDS))).toContain(
       '- consumer_limits.inactive_threshold: 1m0s',
@@ -118,17 +137,35 @@ describe('overlay of a file', () => {
   })
 
   test('replaces everything by a file with name, retention and storage, except metadata of the server', () => {
-    const {config, kept} = over({name: 'RENAMED', retention: 'limits', storage: 'file', max_msgs: 5})
+    const {config, kept} = over({
+      name: 'RENAMED',
+      retention: 'limits',
+      storage: 'file',
+      max_msgs: 5,
+    })
+
     const metadata = {'_nats.ver': '2.15.1', '_nats.level': '5'}
-    expect(config).toEqual({name: 'ORDERS', retention: 'limits', storage: 'file', max_msgs: 5, metadata})
+    expect(config).toEqual({
+      name: 'ORDERS',
+      retention: 'limits',
+      storage: 'file',
+      max_msgs: 5,
+      metadata,
+    })
     expect(kept).toEqual([])
   })
 
   test('removes fields that are null, but keeps metadata of the server', () => {
     const {republish: _, ...rest} = stream
     const {config} = over({republish: null, metadata: {own: '1'}})
-    expect(config).toEqual({...rest, metadata: {own: '1', '_nats.ver': '2.15.1', '_nats.level': '5'}})
-    expect(over({metadata: null}).config.metadata).toEqual({'_nats.ver': '2.15.1', '_nats.level': '5'})
+    expect(config).toEqual({
+      ...rest,
+      metadata: {own: '1', '_nats.ver': '2.15.1', '_nats.level': '5'},
+    })
+    expect(over({metadata: null}).config.metadata).toEqual({
+      '_nats.ver': '2.15.1',
+      '_nats.level': '5',
+    })
   })
 
   test('finds no difference in the output of info', () => {
@@ -139,7 +176,13 @@ describe('overlay of a file', () => {
   })
 
   test('replaces the other kind of filter of a consumer, and keeps its names', () => {
-    const {config} = overlay(consumer, {filter_subject: 'c', name: 'D'} as never, CONSUMER, CONSUMER_FIELDS)
+    const {config} = overlay(
+      consumer,
+      {filter_subject: 'c', name: 'D'} as never,
+      CONSUMER,
+      CONSUMER_FIELDS,
+    )
+
     const {filter_subjects: _, ...rest} = consumer
     expect(config).toEqual({...rest, filter_subject: 'c'})
   })
@@ -182,9 +225,15 @@ describe('configFaults', () => {
   test.each<[object, string]>([
     [{}, '/name: is missing'],
     [{name: 'a.b'}, '/name: must be a name without spaces, dots, slashes, * and > but is "a.b"'],
-    [{name: 'a\u0001'}, '/name: must be a name without spaces, dots, slashes, * and > but is "a\\u0001"'],
+    [
+      {name: 'a\u0001'},
+      '/name: must be a name without spaces, dots, slashes, * and > but is "a\\u0001"',
+    ],
     [{name: 'A', max_msgs: -5}, '/max_msgs: must be >= -1 but found -5'],
-    [{name: 'A', max_msg_size: 3 * 2 ** 30}, '/max_msg_size: must be <= 2147483647 but found 3221225472'],
+    [
+      {name: 'A', max_msg_size: 3 * 2 ** 30},
+      '/max_msg_size: must be <= 2147483647 but found 3221225472',
+    ],
     [
       {name: 'A', max_age: '1x'},
       '/max_age: must be a duration: 1h30m, or a whole number of nanoseconds from 0 up but is "1x"',
@@ -194,10 +243,19 @@ describe('configFaults', () => {
       '/max_age: must be a duration: 1h30m, or a whole number of nanoseconds from 0 up but is -5',
     ],
     [{name: 'A', num_replicas: 6}, '/num_replicas: must be <= 5 but found 6'],
-    [{name: 'A', retention: 'foo'}, '/retention: must be one of limits, interest, workqueue but is "foo"'],
-    [{name: 'A', subjects: 'a'}, '/subjects: must be a list of texts of at most 4096 bytes but is "a"'],
+    [
+      {name: 'A', retention: 'foo'},
+      '/retention: must be one of limits, interest, workqueue but is "foo"',
+    ],
+    [
+      {name: 'A', subjects: 'a'},
+      '/subjects: must be a list of texts of at most 4096 bytes but is "a"',
+    ],
     [{name: 'A', placement: 'C1'}, '/placement: must be an object but is "C1"'],
-    [{name: 'A', placement: {tags: [1]}}, '/placement/tags: must be a list of texts of at most 4096 bytes but is [1]'],
+    [
+      {name: 'A', placement: {tags: [1]}},
+      '/placement/tags: must be a list of texts of at most 4096 bytes but is [1]',
+    ],
     [
       {name: 'A', sources: [{name: 'B'}, {name: 'x y'}]},
       '/sources/1/name: must be a name without spaces, dots, slashes, * and > but is "x y"',
@@ -209,15 +267,28 @@ describe('configFaults', () => {
       {name: 'A', description: ['x'.repeat(99)]},
       `/description: must be a text of at most 4096 bytes but is ["${'x'.repeat(58)}…`,
     ],
-  ])('of a stream: %j', (config, fault) => expect(configFaults(config as never, STREAM_FIELDS)).toEqual([fault]))
+  ])('of a stream: %j', (config, fault) =>
+    expect(configFaults(config as never, STREAM_FIELDS)).toEqual([fault]),
+  )
 
   test.each<[object, string]>([
     [{max_deliver: -5}, '/max_deliver: must be >= -1 but found -5'],
-    [{ack_wait: 1.5}, '/ack_wait: must be a duration: 1h30m, or a whole number of nanoseconds from 0 up but is 1.5'],
+    [
+      {ack_wait: 1.5},
+      '/ack_wait: must be a duration: 1h30m, or a whole number of nanoseconds from 0 up but is 1.5',
+    ],
     [{backoff: 'x'}, '/backoff: must be a list of durations but is "x"'],
-    [{ack_policy: 'foo'}, '/ack_policy: must be one of none, all, explicit, flow_control but is "foo"'],
-    [{opt_start_time: '2026-01-02'}, '/opt_start_time: must be a time: 2026-01-02T03:04:05Z but is "2026-01-02"'],
-  ])('of a consumer: %j', (config, fault) => expect(configFaults(config as never, CONSUMER_FIELDS)).toEqual([fault]))
+    [
+      {ack_policy: 'foo'},
+      '/ack_policy: must be one of none, all, explicit, flow_control but is "foo"',
+    ],
+    [
+      {opt_start_time: '2026-01-02'},
+      '/opt_start_time: must be a time: 2026-01-02T03:04:05Z but is "2026-01-02"',
+    ],
+  ])('of a consumer: %j', (config, fault) =>
+    expect(configFaults(config as never, CONSUMER_FIELDS)).toEqual([fault]),
+  )
 })
 
 describe('normalise', () => {
@@ -247,44 +318,72 @@ describe('normalise', () => {
 })
 
 test('unknownFields finds unknown fields at any depth', () => {
-  const config = {name: 'A', max_msg: 1, placement: {foo: 1, tags: []}, sources: [{name: 'B', filter: 'x'}]}
-  expect(unknownFields(config, STREAM_FIELDS)).toEqual(['max_msg', 'placement.foo', 'sources[0].filter'])
-  expect(unknownFields({metadata: {any: 'x'}, mirror: {external: {api: 'x'}}}, STREAM_FIELDS)).toEqual([])
+  const config = {
+    name: 'A',
+    max_msg: 1,
+    placement: {foo: 1, tags: []},
+    sources: [{name: 'B', filter: 'x'}],
+  }
+
+  expect(unknownFields(config, STREAM_FIELDS)).toEqual([
+    'max_msg',
+    'placement.foo',
+    'sources[0].filter',
+  ])
+  expect(
+    unknownFields({metadata: {any: 'x'}, mirror: {external: {api: 'x'}}}, STREAM_FIELDS),
+  ).toEqual([])
 })
 
 describe('configNeeds', () => {
   const needs = (config: object, fields = STREAM_FIELDS, before?: object) =>
-    configNeeds(config as never, fields, before as never).map(({what, version}) => `${what} ${version}`)
+    configNeeds(config as never, fields, before as never).map(
+      ({what, version}) => `${what} ${version}`,
+    )
 
   test('returns each new feature with its server version', () => {
-    expect(needs({compression: 's2', allow_atomic: true, allow_batched: true, allow_msg_ttl: true})).toEqual([
+    expect(
+      needs({compression: 's2', allow_atomic: true, allow_batched: true, allow_msg_ttl: true}),
+    ).toEqual([
       '--compression 2.10.0',
       '--allow-msg-ttl 2.11.0',
       '--allow-batch 2.12.0',
       '--allow-fast 2.14.0',
     ])
-    expect(needs({mirror: {name: 'B', filter_subject: 'x'}})).toEqual(['mirror.filter_subject 2.10.0'])
+    expect(needs({mirror: {name: 'B', filter_subject: 'x'}})).toEqual([
+      'mirror.filter_subject 2.10.0',
+    ])
+
     const transformed = {name: 'C', subject_transforms: [{src: 'a'}]}
     expect(needs({sources: [{name: 'B', filter_subject: 'x'}, transformed, transformed]})).toEqual([
       'sources.subject_transforms 2.10.0',
     ])
+
     expect(needs({subject_transform: {src: 'a', dest: 'b'}, metadata: {a: 'b'}})).toEqual([
       '--transform-source 2.10.0',
       '--transform-destination 2.10.0',
       '--metadata 2.10.0',
     ])
-    expect(needs({ack_policy: 'flow_control', priority_policy: 'prioritized'}, CONSUMER_FIELDS)).toEqual([
-      '--ack flow_control 2.14.0',
-      'priority_policy 2.11.0',
-    ])
+    expect(
+      needs({ack_policy: 'flow_control', priority_policy: 'prioritized'}, CONSUMER_FIELDS),
+    ).toEqual(['--ack flow_control 2.14.0', 'priority_policy 2.11.0'])
   })
 
   test('omits features that are not used, or that the stream already has', () => {
     expect(
-      needs({compression: 'none', persist_mode: 'default', consumer_limits: {}, metadata: {'_nats.ver': '1'}}),
+      needs({
+        compression: 'none',
+        persist_mode: 'default',
+        consumer_limits: {},
+        metadata: {'_nats.ver': '1'},
+      }),
     ).toEqual([])
-    expect(needs({allow_msg_ttl: true, max_msgs: 5}, STREAM_FIELDS, {allow_msg_ttl: true})).toEqual([])
-    expect(needs({pause_until: '0001-01-01T00:00:00Z', filter_subjects: []}, CONSUMER_FIELDS)).toEqual([])
+    expect(needs({allow_msg_ttl: true, max_msgs: 5}, STREAM_FIELDS, {allow_msg_ttl: true})).toEqual(
+      [],
+    )
+    expect(
+      needs({pause_until: '0001-01-01T00:00:00Z', filter_subjects: []}, CONSUMER_FIELDS),
+    ).toEqual([])
   })
 })
 
@@ -294,7 +393,13 @@ describe('the YAML for an editor', () => {
 
   test('is read back without differences, and with exact whole numbers', () => {
     const {pause_until: _, ...rest} = consumer
-    expect(differences(stream, configFromYaml(yaml(stream, STREAM_FIELDS), STREAM_FIELDS), STREAM_FIELDS)).toEqual([])
+    expect(
+      differences(
+        stream,
+        configFromYaml(yaml(stream, STREAM_FIELDS), STREAM_FIELDS),
+        STREAM_FIELDS,
+      ),
+    ).toEqual([])
     expect(configFromYaml(yaml(stream, STREAM_FIELDS), STREAM_FIELDS)).toMatchObject({
       max_msgs_per_subject: 9223372036854775807n,
       placement: {cluster: 'C1', tags: ['ssd']},
@@ -305,13 +410,18 @@ describe('the YAML for an editor', () => {
   test('has every field that the server supports, below its description', () => {
     const text = yaml(stream, STREAM_FIELDS)
     expect(text).toContain('\n# About --max-age\nmax_age: 1h\n')
-    expect(text).toContain('\n# About --retention. One of limits, interest, workqueue\nretention: limits\n')
+    expect(text).toContain(
+      '\n# About --retention. One of limits, interest, workqueue\nretention: limits\n',
+    )
     expect(text).toContain('\nsources: []\n')
     expect(text).toContain('\nfrom_the_future:\n')
+
     const fields = [...text.matchAll(/^(\w+):/gm)].map(([, name]) => name)
     expect(fields).toEqual([...Object.keys(STREAM_FIELDS), 'from_the_future'])
     expect(yaml(consumer, CONSUMER_FIELDS)).toContain('\nbackoff:\n  - 1s\n  - 1m30s500ms\n')
-    expect(yaml({name: 'A'}, STREAM_FIELDS, '2.10.27')).not.toMatch(/^(allow_msg_ttl|persist_mode):/m)
+    expect(yaml({name: 'A'}, STREAM_FIELDS, '2.10.27')).not.toMatch(
+      /^(allow_msg_ttl|persist_mode):/m,
+    )
     expect([...text.matchAll(/^# (.*)$/gm)].every(([, comment]) => comment!.length > 10)).toBe(true)
   })
 
@@ -319,5 +429,7 @@ describe('the YAML for an editor', () => {
     ['name: [', /^line \d+: not YAML/],
     ['a: 1\na: 2\n', /^line 2: not YAML: Map keys must be unique/],
     ['- a\n', /NAME: VALUE/],
-  ])('refuses %j', (text, fault) => expect(() => configFromYaml(text, STREAM_FIELDS)).toThrow(fault))
+  ])('refuses %j', (text, fault) =>
+    expect(() => configFromYaml(text, STREAM_FIELDS)).toThrow(fault),
+  )
 })

@@ -38,14 +38,19 @@ describe('readStatus', () => {
   })
 
   test('treats a request as refused if its first message is too large', () => {
-    const frame = frameOf('NATS/1.0 409 Message Size Exceeds MaxBytes\r\nNats-Pending-Messages: 5\r\n\r\n')
+    const frame = frameOf(
+      'NATS/1.0 409 Message Size Exceeds MaxBytes\r\nNats-Pending-Messages: 5\r\n\r\n',
+    )
     expect(readStatus(frame, 5)?.meaning).toBe('refused')
     expect(readStatus(frame, 6)?.meaning).toBe('complete')
   })
 
-  test.each(['', 'NATS/1.0\r\n\r\n', 'NATS/1.0\r\nA: 1\r\n\r\n', 'nonsense'])('finds no status in %j', (headers) => {
-    expect(readStatus(frameOf(headers))).toBeUndefined()
-  })
+  test.each(['', 'NATS/1.0\r\n\r\n', 'NATS/1.0\r\nA: 1\r\n\r\n', 'nonsense'])(
+    'finds no status in %j',
+    (headers) => {
+      expect(readStatus(frameOf(headers))).toBeUndefined()
+    },
+  )
 })
 
 describe('planRequest', () => {
@@ -78,7 +83,11 @@ describe('planRequest', () => {
   })
 
   test('ends a request to a pinned consumer before the pin expires', () => {
-    const pinned = {priority_policy: 'pinned_client', priority_groups: ['g1'], priority_timeout: 6e9}
+    const pinned = {
+      priority_policy: 'pinned_client',
+      priority_groups: ['g1'],
+      priority_timeout: 6e9,
+    }
     expect(planRequest(pinned, wish(50, Infinity)).body.expires).toBe(3e9)
   })
 
@@ -118,6 +127,7 @@ describe('lateError', () => {
       timeout: 5000,
       info: typeof info === 'object' ? readConsumer({...info}) : (info as 'silent' | 'denied'),
     })
+
   test.each([
     ['silent', 'the consumer does not answer either: it may have no leader'],
     ['denied', 'raise --timeout to wait longer'],

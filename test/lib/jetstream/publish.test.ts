@@ -26,7 +26,10 @@ describe('readOutcome', () => {
     ['', '{"error":{"code":503,"description":"raft: not leader"},"stream":"S","seq":0}'],
     ['', '{"error":{"code":503,"err_code":10008,"description":"temporarily unavailable"}}'],
     ['', '{"error":{"code":429,"err_code":10167,"description":"too many requests"}}'],
-    ['', '{"error":{"code":429,"err_code":10210,"description":"atomic publish too many inflight"}}'],
+    [
+      '',
+      '{"error":{"code":429,"err_code":10210,"description":"atomic publish too many inflight"}}',
+    ],
   ])('detects temporary errors: %j %j', (headers, body) => {
     expect(readOutcome(frame(headers, body)).kind).toBe('unavailable')
   })
@@ -39,8 +42,16 @@ describe('readOutcome', () => {
   })
 
   test.each([
-    ['', '{"error":{"code":400,"err_code":10071,"description":"wrong last sequence: 9"}}', ExitCode.Conflict],
-    ['', '{"error":{"code":503,"err_code":10077,"description":"maximum messages exceeded"}}', ExitCode.Failed],
+    [
+      '',
+      '{"error":{"code":400,"err_code":10071,"description":"wrong last sequence: 9"}}',
+      ExitCode.Conflict,
+    ],
+    [
+      '',
+      '{"error":{"code":503,"err_code":10077,"description":"maximum messages exceeded"}}',
+      ExitCode.Failed,
+    ],
     ['NATS/1.0 408 Timeout\r\n\r\n', '', ExitCode.Failed],
     ['', 'pong', ExitCode.Failed],
     ['', 'null', ExitCode.Failed],
@@ -52,7 +63,8 @@ describe('readOutcome', () => {
 
 describe('schedules', () => {
   const now = Date.parse('2030-01-01T00:00:00Z')
-  const pattern = (flags: object) => withSchedule([], {...flags, 'schedule-dest': 'out'}, now)[0]![1]
+  const pattern = (flags: object) =>
+    withSchedule([], {...flags, 'schedule-dest': 'out'}, now)[0]![1]
 
   test('have times and durations in the format of the server', () => {
     expect(withSchedule([['A', '1']], {}, now)).toEqual([['A', '1']])
@@ -70,13 +82,17 @@ describe('schedules', () => {
       ['A', '1'],
       ['Nats-Schedule-Target', 'in'],
     ]
+
     expect(withSchedule(given, {'schedule-dest': 'out'}, now)).toEqual([
       ['Nats-Schedule', '@every 1h'],
       ['A', '1'],
       ['Nats-Schedule-Target', 'out'],
       ['Nats-Rollup', 'sub'],
     ])
-    expect(withSchedule([...given, ['Nats-Rollup', 'all']], {'schedule-every': 60_000}, now)).toEqual([
+
+    expect(
+      withSchedule([...given, ['Nats-Rollup', 'all']], {'schedule-every': 60_000}, now),
+    ).toEqual([
       ['A', '1'],
       ['Nats-Schedule-Target', 'in'],
       ['Nats-Rollup', 'all'],
@@ -85,10 +101,14 @@ describe('schedules', () => {
   })
 
   test('need servers that support them', () => {
-    const versions = (flags: object) => publishNeeds({...flags, 'schedule-dest': 'out'}, []).map(({version}) => version)
+    const versions = (flags: object) =>
+      publishNeeds({...flags, 'schedule-dest': 'out'}, []).map(({version}) => version)
     expect(versions({'schedule-after': 1})).toEqual(['2.12.0'])
     expect(versions({'schedule-every': 1000, 'schedule-source': 'x'})).toEqual(['2.14.0', '2.14.0'])
-    expect(publishNeeds({atomic: true}, [['Nats-TTL', '5m']]).map(({version}) => version)).toEqual(['2.12.0', '2.11.0'])
+    expect(publishNeeds({atomic: true}, [['Nats-TTL', '5m']]).map(({version}) => version)).toEqual([
+      '2.12.0',
+      '2.11.0',
+    ])
   })
 })
 
@@ -100,7 +120,11 @@ describe('Refusals', () => {
     const refusals = new Refusals('line')
     for (const at of [7, 3, 4, 5, 1002, 1001]) refusals.add(at, full)
     refusals.add(6, wrong)
-    for (const at of [8, 9]) refusals.add(at, new UnknownOutcomeError('no answer', ExitCode.Timeout))
+
+    for (const at of [8, 9]) {
+      refusals.add(at, new UnknownOutcomeError('no answer', ExitCode.Timeout))
+    }
+
     expect(refusals.list()).toEqual([
       'Not stored: lines 3-5, 7, 1,001-1,002: it is full',
       'Not stored: line 6: wrong sequence',
@@ -113,9 +137,16 @@ describe('Refusals', () => {
   test('returns an error for the cause, or for a partial failure', () => {
     const refusals = new Refusals('line')
     refusals.add(2, full)
-    expect(refusals.stopped(0)).toMatchObject({message: 'line 2: it is full', exitCode: ExitCode.Failed})
+    expect(refusals.stopped(0)).toMatchObject({
+      message: 'line 2: it is full',
+      exitCode: ExitCode.Failed,
+    })
     expect(refusals.stopped(1)).toMatchObject({exitCode: ExitCode.Partial})
-    expect(refusals.partly(2)).toMatchObject({message: '1 of 3 lines not stored', exitCode: ExitCode.Partial})
+    expect(refusals.partly(2)).toMatchObject({
+      message: '1 of 3 lines not stored',
+      exitCode: ExitCode.Partial,
+    })
+
     const other = new Refusals(undefined)
     other.add(1, wrong)
     expect(other.stopped(1)).toMatchObject({message: 'wrong sequence', exitCode: ExitCode.Conflict})
@@ -131,7 +162,9 @@ describe('InFlight', () => {
   test('finds messages that wait too long for their acknowledgement', () => {
     expect([...flights.late(1000)]).toEqual([])
     for (const flight of flights) flight.sent -= 2000
-    // The wait of a message counts from the moment when it became the oldest one, which was just now.
+
+    // The wait of a message counts from the moment when it became the oldest one, which was just
+    // now.
     expect([...flights.late(1000)]).toEqual([])
     expect([...flights.late(-1)]).toEqual([first, second, third])
     flights.lastStored = 2

@@ -1,6 +1,10 @@
 import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {InFlight, type PendingMessage, PublishCondition} from '../../../src/lib/jetstream/publish/in-flight.ts'
+import {
+  InFlight,
+  type PendingMessage,
+  PublishCondition,
+} from '../../../src/lib/jetstream/publish/in-flight.ts'
 import {createRecovery} from '../../../src/lib/jetstream/publish/recovery.ts'
 import type {Outgoing} from '../../../src/lib/message/outgoing.ts'
 import {connectTo} from '../../support/servers/client.ts'
@@ -13,12 +17,14 @@ test('a message is not sent again if the connection is lost during the search fo
   const sent: boolean[] = []
   let isConnected = true
   let searches = 0
+
   // The publisher checks all conditions regularly.
   const ticks = setInterval(() => {
     isConnected = true
     condition.wake()
   }, 10)
   onTestFinished(() => clearInterval(ticks))
+
   const stored = (message: PendingMessage<Outgoing>) => inFlight.stored(message, undefined)
   const recovery = createRecovery({
     api: new JetStreamApi((await connectTo(url)).nc, {timeout: 5000}),

@@ -38,6 +38,7 @@ describe('a message of a bucket', () => {
       '{"bucket":"B","key":"k","revision":1152921504606846976,"operation":"PUT","created":"1970-01-01T00:00:01.000Z",' +
         '"value":"v\\n","encoding":"utf8","size":2,"headers":{"Nats-TTL":["1h"],"Owner":["a","b"]}}\n',
     )
+
     const entry = readEntry(line)
     expect(entry).toEqual({
       key: 'k',
@@ -56,9 +57,10 @@ describe('a message of a bucket', () => {
 describe('a line', () => {
   test('needs only a key and a value; headers with an effect on the server are omitted', () => {
     const expected = {key: 'a~b', operation: 'PUT', value: Buffer.from([0xff]), headers: []}
-    expect(readEntry('{"key":"a~b","value":"/w==","encoding":"base64","headers":{"Nats-Rollup":"all"}}')).toEqual(
-      expected,
-    )
+    expect(
+      readEntry('{"key":"a~b","value":"/w==","encoding":"base64","headers":{"Nats-Rollup":"all"}}'),
+    ).toEqual(expected)
+
     const purge = readEntry('{"key":"k","operation":"PURGE","headers":{"Nats-TTL":"1h"}}')
     expect(createEntryHeaders(purge)).toEqual([
       ['KV-Operation', 'PURGE'],
@@ -92,7 +94,9 @@ test('KeyIndex returns the numbers of added keys, and does not find other keys',
   const key = (i: number) => Buffer.from(`users.${i}.name`)
   expect(numbers.map((i) => index.add(key(i)))).toEqual(numbers)
   expect(numbers.map((i) => index.find(key(i)))).toEqual(numbers)
-  expect(numbers.filter((i) => index.add(key(i)) >= 0 || index.find(key(i + 20_000)) >= 0)).toEqual([])
+  expect(numbers.filter((i) => index.add(key(i)) >= 0 || index.find(key(i + 20_000)) >= 0)).toEqual(
+    [],
+  )
   expect(index.size).toBe(20_000)
 })
 

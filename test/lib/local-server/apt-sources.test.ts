@@ -1,18 +1,38 @@
 import {mkdir, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {debianSource, formatStanza, parseLines, parseStanzas} from '../../../src/lib/local-server/apt.ts'
+import {
+  debianSource,
+  formatStanza,
+  parseLines,
+  parseStanzas,
+} from '../../../src/lib/local-server/apt.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 
 const stanza = (...lines: string[]) => `${lines.join('\n')}\n`
 
 describe('the one-line format', () => {
   test.each([
-    ['deb http://mirror.example/debian sid main', {suites: ['sid'], components: ['main'], signedBy: undefined}],
-    ['  deb\thttp://mirror.example/debian   sid  main contrib # a note', {components: ['main', 'contrib']}],
-    ['deb [arch=amd64 signed-by=/keys/a.gpg] http://mirror.example/debian sid main', {signedBy: '/keys/a.gpg'}],
-    ['deb [ signed-by=/keys/a.gpg ] http://mirror.example/debian sid main', {signedBy: '/keys/a.gpg'}],
-    ['deb [Signed-By=/keys/a.gpg] http://mirror.example/debian sid main', {signedBy: '/keys/a.gpg'}],
+    [
+      'deb http://mirror.example/debian sid main',
+      {suites: ['sid'], components: ['main'], signedBy: undefined},
+    ],
+    [
+      '  deb\thttp://mirror.example/debian   sid  main contrib # a note',
+      {components: ['main', 'contrib']},
+    ],
+    [
+      'deb [arch=amd64 signed-by=/keys/a.gpg] http://mirror.example/debian sid main',
+      {signedBy: '/keys/a.gpg'},
+    ],
+    [
+      'deb [ signed-by=/keys/a.gpg ] http://mirror.example/debian sid main',
+      {signedBy: '/keys/a.gpg'},
+    ],
+    [
+      'deb [Signed-By=/keys/a.gpg] http://mirror.example/debian sid main',
+      {signedBy: '/keys/a.gpg'},
+    ],
     ['deb http://mirror.example/debian ./', {suites: ['./'], components: []}],
   ])('reads %s', (line, expected) => {
     expect(parseLines(line)).toMatchObject([{uris: ['http://mirror.example/debian'], ...expected}])
@@ -50,20 +70,32 @@ describe('the deb822 format', () => {
         components: ['main'],
         signedBy: '/keys/a.gpg',
       },
-      {uris: ['http://c.example/debian'], suites: ['sid'], components: ['main'], signedBy: undefined},
+      {
+        uris: ['http://c.example/debian'],
+        suites: ['sid'],
+        components: ['main'],
+        signedBy: undefined,
+      },
     ])
   })
 
   test.each([
     ['Types: deb-src', 'URIs: http://a.example/debian', 'Suites: sid', 'Components: main'],
-    ['Types: deb', 'URIs: http://a.example/debian', 'Suites: sid', 'Components: main', 'Enabled: no'],
+    [
+      'Types: deb',
+      'URIs: http://a.example/debian',
+      'Suites: sid',
+      'Components: main',
+      'Enabled: no',
+    ],
     ['Types: deb', 'Suites: sid', 'Components: main'],
   ])('ignores a stanza without packages: %s', (...lines) => {
     expect(parseStanzas(stanza(...lines))).toEqual([])
   })
 
   test('keeps an embedded key', () => {
-    const key = '\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n .\n mQINBF\n -----END PGP PUBLIC KEY BLOCK-----'
+    const key =
+      '\n -----BEGIN PGP PUBLIC KEY BLOCK-----\n .\n mQINBF\n -----END PGP PUBLIC KEY BLOCK-----'
     const text = stanza(
       'Types: deb',
       'URIs: http://a.example/debian',
@@ -72,6 +104,7 @@ describe('the deb822 format', () => {
       'Targets: Packages',
       `Signed-By:${key}`,
     )
+
     const [source] = parseStanzas(text)
     expect(source!.signedBy).toBe(key)
     expect(formatStanza(source!)).toBe(text)

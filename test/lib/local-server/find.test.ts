@@ -62,12 +62,11 @@ describe('a server', () => {
 
   test('is found by flag, variable, PATH and cache, in this order', async () => {
     const folder = temporaryFolder()
-    const [flag, variable, path] = [
-      await program(join(folder, 'a')),
-      await program(join(folder, 'b')),
-      await program(join(folder, 'c')),
-    ]
+    const flag = await program(join(folder, 'a'))
+    const variable = await program(join(folder, 'b'))
+    const path = await program(join(folder, 'c'))
     await program(join(folder, 'cache', '2.1.0'))
+
     const env = {
       NATS_SERVER_BIN: variable,
       PATH: `/nowhere:${join(folder, 'c')}`,
@@ -84,6 +83,7 @@ describe('a server', () => {
     const newer = await program(join(cache, '2.10.1'))
     await program(join(cache, '.install-x'))
     await mkdir(join(cache, '3.0.0'))
+
     const env = {NATS_SERVER_CACHE: cache}
     expect(await findCached(undefined, env)).toBe(newer)
     expect(await findCached('2.9', env)).toBe(older)
@@ -95,8 +95,12 @@ describe('a server', () => {
     const file = join(temporaryFolder(), 'nats-server')
     await writeFile(file, '')
     for (const path of [file, '/nowhere/nats-server', '/tmp']) {
-      await expect(findServer(path, {})).rejects.toThrow(`--binary: ${path} is not an executable program`)
-      await expect(findServer(undefined, {NATS_SERVER_BIN: path})).rejects.toThrow(`NATS_SERVER_BIN: ${path} is not`)
+      await expect(findServer(path, {})).rejects.toThrow(
+        `--binary: ${path} is not an executable program`,
+      )
+      await expect(findServer(undefined, {NATS_SERVER_BIN: path})).rejects.toThrow(
+        `NATS_SERVER_BIN: ${path} is not`,
+      )
     }
   })
 
@@ -109,8 +113,11 @@ describe('a server', () => {
 
 describe('a release', () => {
   test('has checksums in the format of sha256sum', () => {
-    const [a, b] = ['0a'.repeat(32), 'FF'.repeat(32)]
-    const sums = parseChecksums(`${a}  one.tar.gz\r\n${b} *two.zip\nnot a line\n${a.slice(1)}  short.zip\n`)
+    const a = '0a'.repeat(32)
+    const b = 'FF'.repeat(32)
+    const sums = parseChecksums(
+      `${a}  one.tar.gz\r\n${b} *two.zip\nnot a line\n${a.slice(1)}  short.zip\n`,
+    )
     expect([...sums]).toEqual([
       ['one.tar.gz', a],
       ['two.zip', b.toLowerCase()],

@@ -13,6 +13,7 @@ async function answering({url}: TestServer): Promise<string[]> {
     maxMessages: 3,
     maxWait: 30_000,
   })
+
   const names: string[] = []
   for await (const reply of replies) names.push(reply.json<{server: {name: string}}>().server.name)
   await connection.close()
@@ -27,6 +28,7 @@ test.each(Object.keys(SERVERS) as ServerVersion[])(
     expect(await Promise.all(servers.map(answering))).toEqual([names, names, names])
     const connection = await connect({servers: servers[0]!.url, user: 'app', pass: 'app'})
     const manager = await jetstreamManager(connection)
+
     // A busy server may appear to be offline for a moment.
     const add = () => manager.streams.add({name: 'R3', subjects: ['r3'], num_replicas: 3})
     await expect.poll(() => add().then(({cluster}) => cluster?.replicas, String)).toHaveLength(2)

@@ -6,7 +6,9 @@ import {compileHeaders} from '../../../src/lib/message/templates.ts'
 
 describe('headers', () => {
   test('keep order and case, and lose the space around a value', () => {
-    expect(parseHeaders(['A:1', 'B: two words ', 'a:2', 'A:3', 'Url: http://x:1', 'Empty:'])).toEqual([
+    expect(
+      parseHeaders(['A:1', 'B: two words ', 'a:2', 'A:3', 'Url: http://x:1', 'Empty:']),
+    ).toEqual([
       ['A', '1'],
       ['B', 'two words'],
       ['a', '2'],
@@ -44,9 +46,13 @@ describe('headers', () => {
       ['N', '4'],
       ['F', 'x'],
     ])
-    expect(compileHeaders([['N', '{{Count}}']], {templates: false}).render({count: 4})).toEqual([['N', '{{Count}}']])
+    expect(compileHeaders([['N', '{{Count}}']], {templates: false}).render({count: 4})).toEqual([
+      ['N', '{{Count}}'],
+    ])
     expect(compileHeaders([], {templates: true}).render({count: 1})).toBeUndefined()
-    expect(() => compileHeaders([['A', '{{Nope}}']], {templates: true})).toThrow('header A template')
+    expect(() => compileHeaders([['A', '{{Nope}}']], {templates: true})).toThrow(
+      'header A template',
+    )
   })
 
   test('do not let a quoted request add headers', () => {
@@ -63,8 +69,11 @@ describe('headers', () => {
       ['B', '2'],
       ['N', '\u00a0no-break spaces\u00a0'],
     ]
+
     const block = encodeHeaders(list)!
-    expect(block.toString()).toBe('NATS/1.0\r\nB: 1\r\nA: é\r\na: \r\nB: 2\r\nN: \u00a0no-break spaces\u00a0\r\n\r\n')
+    expect(block.toString()).toBe(
+      'NATS/1.0\r\nB: 1\r\nA: é\r\na: \r\nB: 2\r\nN: \u00a0no-break spaces\u00a0\r\n\r\n',
+    )
     expect(decodeHeaders(block)).toEqual(list)
     expect(encodeHeaders([])).toBeUndefined()
     expect(encodeHeaders(undefined)).toBeUndefined()

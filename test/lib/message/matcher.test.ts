@@ -67,9 +67,11 @@ test('an index finds the same overlaps, for all patterns of up to three tokens',
     ...tokens.map((one) => `${one}.`),
     ...tokens.flatMap((one) => tokens.map((two) => `${one}.${two}.`)),
   ]
+
   const patterns = inner.flatMap((start) => [...tokens, '>'].map((end) => start + end))
   const index = new SubjectIndex<string>()
   for (const pattern of patterns) index.add(pattern, pattern)
+
   for (const pattern of patterns) {
     const expected = patterns.filter((other) => overlap(pattern, other))
     expect([...index.overlapping(pattern)].sort()).toEqual(expected.sort())

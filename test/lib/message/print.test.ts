@@ -29,11 +29,15 @@ describe('messages for people', () => {
   })
 
   test('end with one newline with --raw', () => {
-    expect([plain, full, empty].map(({data}) => renderBody(data, {raw: true})).join('')).toBe('one\ntwo\n\n')
+    expect([plain, full, empty].map(({data}) => renderBody(data, {raw: true})).join('')).toBe(
+      'one\ntwo\n\n',
+    )
   })
 
   test('keep their bytes', () => {
     const bytes = Buffer.from([0x1b, 0x5b, 0x32, 0x4a, 0xff, 0x00, 0x0d])
-    expect(Buffer.from(renderBody(bytes, {raw: true}))).toEqual(Buffer.concat([bytes, Buffer.from('\n')]))
+    expect(Buffer.from(renderBody(bytes, {raw: true}))).toEqual(
+      Buffer.concat([bytes, Buffer.from('\n')]),
+    )
   })
 })

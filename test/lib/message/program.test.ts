@@ -34,7 +34,9 @@ describe('runProgram', () => {
   })
 
   test('sets variables', async () => {
-    const {stdout} = await runProgram(['printenv', 'A_TEST'], Buffer.alloc(0), {env: {A_TEST: 'yes'}})
+    const {stdout} = await runProgram(['printenv', 'A_TEST'], Buffer.alloc(0), {
+      env: {A_TEST: 'yes'},
+    })
     expect(stdout.toString()).toBe('yes\n')
   })
 
@@ -43,8 +45,12 @@ describe('runProgram', () => {
       stdout: Buffer.from('out\n'),
       failure: 'exit status 3',
     })
-    expect((await runProgram(['sh', '-c', 'kill -9 $$'], Buffer.alloc(0))).failure).toBe('killed by SIGKILL')
-    expect((await runProgram(['/no/such/program'], Buffer.alloc(0))).failure).toBe('no such program')
+    expect((await runProgram(['sh', '-c', 'kill -9 $$'], Buffer.alloc(0))).failure).toBe(
+      'killed by SIGKILL',
+    )
+    expect((await runProgram(['/no/such/program'], Buffer.alloc(0))).failure).toBe(
+      'no such program',
+    )
     expect((await runProgram(['echo', 'a\0b'], Buffer.alloc(0))).failure).toMatch(/null bytes/)
   })
 
@@ -53,7 +59,9 @@ describe('runProgram', () => {
   })
 
   test('is ended by a signal', async () => {
-    const {failure} = await runProgram(['sleep', '30'], Buffer.alloc(0), {signal: AbortSignal.timeout(50)})
+    const {failure} = await runProgram(['sleep', '30'], Buffer.alloc(0), {
+      signal: AbortSignal.timeout(50),
+    })
     expect(failure).toMatch(/abort/i)
   })
 })

@@ -26,10 +26,12 @@ describe('records', () => {
       ['K', 'v2'],
       ['__proto__', 'p'],
     ]
+
     const json = encodeRecord(message('', {reply: 're.ply', headers}), TIME, ',"rtt":12')
     expect(json).toBe(
       '{"subject":"a.b","reply":"re.ply","headers":{"K":["v","v2"],"X":["y"],"__proto__":["p"]},"data":"","encoding":"utf8","size":0,"time":"2026-11-21T21:13:05.007Z","rtt":12}',
     )
+
     expect(decodeRecord(json).headers).toEqual([
       ['K', 'v'],
       ['K', 'v2'],
@@ -62,6 +64,7 @@ describe('records', () => {
       Buffer.from([0xed, 0xa0, 0x80]),
     ]
     for (let size = 0; size < 300; size++) bodies.push(randomBytes(size))
+
     for (const body of bodies) {
       const back = decodeRecord(encodeRecord(message(body), TIME))
       expect(back.subject).toBe('a.b')
@@ -70,13 +73,21 @@ describe('records', () => {
   })
 
   describe('with headers that are not text', () => {
-    const block = Buffer.from('NATS/1.0\r\nPlain: 1\r\nÜber: x\r\nCafé: \r\nb: caf\xe9\r\nb: 2\r\n\r\n', 'latin1')
+    const block = Buffer.from(
+      'NATS/1.0\r\nPlain: 1\r\nÜber: x\r\nCafé: \r\nb: caf\xe9\r\nb: 2\r\n\r\n',
+      'latin1',
+    )
     const headers = decodeHeaders(block)
     const json = encodeRecord(message('', {headers}), TIME)
     const record = JSON.parse(json)
 
     test('include the header block if text cannot represent it', () => {
-      expect(record.headers).toEqual({Plain: ['1'], '\ufffdber': ['x'], 'Caf\ufffd': [''], b: ['caf\ufffd', '2']})
+      expect(record.headers).toEqual({
+        Plain: ['1'],
+        '\ufffdber': ['x'],
+        'Caf\ufffd': [''],
+        b: ['caf\ufffd', '2'],
+      })
       expect(Buffer.from(record.hdrs, 'base64')).toEqual(block)
       expect(json).not.toMatch(/\\ud/)
     })
@@ -92,13 +103,19 @@ describe('records', () => {
         expect(JSON.parse(one).hdrs).toBeTypeOf('string')
         expect(decodeRecord(one).headers).toEqual([odd])
       }
+
       expect(record.headers).toBeDefined()
-      expect(JSON.parse(encodeRecord(message('', {headers: [['A', 'é\t中']]}), TIME)).hdrs).toBeUndefined()
+      expect(
+        JSON.parse(encodeRecord(message('', {headers: [['A', 'é\t中']]}), TIME)).hdrs,
+      ).toBeUndefined()
     })
 
     test('preserve every byte', () => {
       expect(encodeHeaders(decodeRecord(json).headers)).toEqual(block)
-      const sorted = {...record, headers: Object.fromEntries(Object.entries(record.headers).reverse())}
+      const sorted = {
+        ...record,
+        headers: Object.fromEntries(Object.entries(record.headers).reverse()),
+      }
       expect(encodeHeaders(decodeRecord(JSON.stringify(sorted)).headers)).toEqual(block)
     })
 
@@ -107,9 +124,12 @@ describe('records', () => {
       const changed = [{Plain: ['2'], b}, {Plain}, {Plain, b: ['x'], New: ['y']}]
       for (const given of changed) {
         expect(decodeRecord(JSON.stringify({...record, headers: given})).headers).toEqual(
-          Object.entries(given).flatMap(([name, values]) => (values as string[]).map((value) => [name, value])),
+          Object.entries(given).flatMap(([name, values]) =>
+            (values as string[]).map((value) => [name, value]),
+          ),
         )
       }
+
       expect(decodeRecord(JSON.stringify({...record, headers: undefined})).headers).toBeUndefined()
     })
   })
@@ -117,15 +137,21 @@ describe('records', () => {
   test('of other programs need only a body and a subject, which the command line can give', () => {
     expect(decodeRecord('{"data":"x"}', 's').subject).toBe('s')
     expect(decodeRecord('{"subject":"own","data":""}', 's').subject).toBe('own')
-    expect(decodeRecord('{"subject":"s","data":"x"}')).toEqual({subject: 's', data: Buffer.from('x')})
-    expect(decodeRecord('{"subject":"s","data":"","headers":{"A":"1"},"reply":"","extra":1}').headers).toEqual([
-      ['A', '1'],
-    ])
+    expect(decodeRecord('{"subject":"s","data":"x"}')).toEqual({
+      subject: 's',
+      data: Buffer.from('x'),
+    })
+    expect(
+      decodeRecord('{"subject":"s","data":"","headers":{"A":"1"},"reply":"","extra":1}').headers,
+    ).toEqual([['A', '1']])
+
     // Events with a number are not messages of `stream get`, whose data is base64.
     expect(decodeRecord('{"subject":"s","seq":1,"data":"test"}').data.toString()).toBe('test')
-    expect(decodeRecord('{"subject":"s","seq":1,"time":"","data":"test","encoding":"utf8"}').data.toString()).toBe(
-      'test',
-    )
+    expect(
+      decodeRecord(
+        '{"subject":"s","seq":1,"time":"","data":"test","encoding":"utf8"}',
+      ).data.toString(),
+    ).toBe('test')
   })
 
   test('can be messages of the server, in base64', () => {
@@ -137,18 +163,34 @@ describe('records', () => {
     const stored = {subject: 's', seq: 1, hdrs, data: Buffer.from('hello').toString('base64'), time}
     const message = {subject: 's', headers: [['A', '1']], data: Buffer.from('hello'), time}
     expect(decodeRecord(JSON.stringify(stored))).toEqual(message)
+
     const response = {type: 'io.nats.jetstream.api.v1.stream_msg_get_response', message: stored}
     expect(decodeRecord(JSON.stringify(response))).toEqual(message)
     const empty = {...response, message: {subject: 's', seq: 1, time}}
     expect(decodeRecord(JSON.stringify(empty))).toEqual({subject: 's', data: Buffer.alloc(0), time})
-    const missing = {...response, message: undefined, error: {code: 404, description: 'no message found'}}
-    expect(() => decodeRecord(JSON.stringify(missing))).toThrow('it is an error of the server: no message found')
+
+    const missing = {
+      ...response,
+      message: undefined,
+      error: {code: 404, description: 'no message found'},
+    }
+    expect(() => decodeRecord(JSON.stringify(missing))).toThrow(
+      'it is an error of the server: no message found',
+    )
   })
 
   test('can be entries of a bucket, which need a subject', () => {
-    const entry = {bucket: 'B', key: 'k', revision: 1, operation: 'PUT', value: '/w==', encoding: 'base64'}
+    const entry = {
+      bucket: 'B',
+      key: 'k',
+      revision: 1,
+      operation: 'PUT',
+      value: '/w==',
+      encoding: 'base64',
+    }
     expect(decodeRecord(JSON.stringify(entry), 's')).toEqual({subject: 's', data: Buffer.of(0xff)})
     expect(() => decodeRecord(JSON.stringify(entry))).toThrow('an entry of a bucket has no subject')
+
     const deleted = {...entry, operation: 'PURGE', value: '', headers: {A: ['1']}}
     expect(decodeRecord(JSON.stringify(deleted), 's').headers).toEqual([
       ['KV-Operation', 'PURGE'],

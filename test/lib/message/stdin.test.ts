@@ -44,7 +44,9 @@ describe('readBody', () => {
     const endless = (async function* () {
       for (; asked < 1000; asked++) yield Buffer.alloc(100)
     })()
-    await expect(readBody(endless, 1024)).rejects.toThrow('the input is larger than 1,024 bytes (1.0 KiB)')
+    await expect(readBody(endless, 1024)).rejects.toThrow(
+      'the input is larger than 1,024 bytes (1.0 KiB)',
+    )
     expect(asked).toBeLessThan(12)
   })
 })
@@ -56,14 +58,18 @@ describe('readLines', () => {
     expect(await lines('a\r\n\n\nb\0\xff\r', size)).toEqual(['a\r', '', '', 'b\0\xc3\xbf\r'])
     expect(await lines('\n', size)).toEqual([''])
     expect(await lines('', size)).toEqual([])
-    expect(await lines(`${'x'.repeat(500)}\n${'y'.repeat(500)}`, size)).toEqual(['x'.repeat(500), 'y'.repeat(500)])
+    expect(await lines(`${'x'.repeat(500)}\n${'y'.repeat(500)}`, size)).toEqual([
+      'x'.repeat(500),
+      'y'.repeat(500),
+    ])
   })
 
   test('returns the lines before a line that is too long', async () => {
     const seen: string[] = []
     const reading = (async () => {
-      for await (const batch of readLines(chunks(`a\nb\n${'x'.repeat(11)}\nc\n`, 1000), 10))
+      for await (const batch of readLines(chunks(`a\nb\n${'x'.repeat(11)}\nc\n`, 1000), 10)) {
         seen.push(...batch.map(String))
+      }
     })()
     await expect(reading).rejects.toThrow('line 3 of the input is larger than 10 bytes')
     expect(seen).toEqual(['a', 'b'])
@@ -71,16 +77,23 @@ describe('readLines', () => {
 })
 
 describe('readObjects', () => {
-  const objects = (text: string, size: number, limit = 1000) => all(readObjects(chunks(text, size), limit))
+  const objects = (text: string, size: number, limit = 1000) =>
+    all(readObjects(chunks(text, size), limit))
 
-  test.each([1, 2, 3, 7, 1000])('finds objects in any layout, in chunks of %i bytes', async (size) => {
-    expect(await objects('{"a":1}\n{"b":2}\n', size)).toEqual(['{"a":1}', '{"b":2}'])
-    expect(await objects('{"a":1}{"b":2}', size)).toEqual(['{"a":1}', '{"b":2}'])
-    expect(await objects(' {\n  "a": {"b": "}\\"{é"}\n}\r\n\t{}', size)).toEqual(['{\n  "a": {"b": "}\\"{é"}\n}', '{}'])
-    expect(await objects('', size)).toEqual([])
-    expect(await objects('\n \n', size)).toEqual([])
-    expect(await objects('\ufeff[{"a":[1]},\n{"b":2}]\n', size)).toEqual(['{"a":[1]}', '{"b":2}'])
-  })
+  test.each([1, 2, 3, 7, 1000])(
+    'finds objects in any layout, in chunks of %i bytes',
+    async (size) => {
+      expect(await objects('{"a":1}\n{"b":2}\n', size)).toEqual(['{"a":1}', '{"b":2}'])
+      expect(await objects('{"a":1}{"b":2}', size)).toEqual(['{"a":1}', '{"b":2}'])
+      expect(await objects(' {\n  "a": {"b": "}\\"{é"}\n}\r\n\t{}', size)).toEqual([
+        '{\n  "a": {"b": "}\\"{é"}\n}',
+        '{}',
+      ])
+      expect(await objects('', size)).toEqual([])
+      expect(await objects('\n \n', size)).toEqual([])
+      expect(await objects('\ufeff[{"a":[1]},\n{"b":2}]\n', size)).toEqual(['{"a":[1]}', '{"b":2}'])
+    },
+  )
 
   test.each([1, 1000])(
     'names the wrong record, after returning the earlier ones (chunks of %i bytes)',
@@ -93,11 +106,15 @@ describe('readObjects', () => {
           return [...seen, (error as Error).message]
         }
       }
+
       expect(await read('{"a":1}\nnonsense')).toEqual([
         '{"a":1}',
         'record 2 of the input is not a JSON object: unexpected "n"',
       ])
-      expect(await read('{"a":1}\n{"b":"}')).toEqual(['{"a":1}', 'record 2 of the input is cut off'])
+      expect(await read('{"a":1}\n{"b":"}')).toEqual([
+        '{"a":1}',
+        'record 2 of the input is cut off',
+      ])
       expect(await read('[{"a":1},')).toEqual(['{"a":1}', 'record 2 of the input is cut off'])
       expect(await read(`{"a":1}{"b":${'['.repeat(300)}`)).toContainEqual(
         expect.stringMatching(/^record 2 .*(nested|larger)/),

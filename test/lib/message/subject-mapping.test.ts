@@ -34,8 +34,9 @@ const MAPPINGS: Mapping[] = [
 ]
 
 /**
- * Mappings that nats-server 2.10 does not support. It crashes when it maps a message to 0 partitions. Partitions of a
- * source without wildcards are not tested, because the result of the server depends on the previous message.
+ * Mappings that nats-server 2.10 does not support. It crashes when it maps a message to 0
+ * partitions. Partitions of a source without wildcards are not tested, because the result of the
+ * server depends on the previous message.
  */
 const NEW_MAPPINGS: Mapping[] = [
   ['*', '{{partition(0,1)}}', 'a'],
@@ -79,28 +80,38 @@ const BAD_SUBJECTS: [source: string, destination: string][] = [
   ['a.*', '{{wildcard(1)}} c'],
 ]
 
-test.each(['2.10', 'newest'] as const)('subjects are mapped as nats-server %s does', async (version) => {
-  const all = version === 'newest' ? [...MAPPINGS, ...NEW_MAPPINGS] : MAPPINGS
-  // Each mapping has another first token, so that one server can have all of them.
-  const own = all.map(([source, destination, ...subjects], i) => {
-    return {
-      source: `from${i}.${source}`,
-      destination: `to.${destination}`,
-      subjects: subjects.map((s) => `from${i}.${s}`),
-    }
-  })
-  const mappings = own.map(({source, destination}) => `${JSON.stringify(source)}: ${JSON.stringify(destination)}`)
-  const {url} = await startServer({version, config: `mappings {\n${mappings.join('\n')}\n}`})
-  const client = await connectTo(url)
-  const inbox = await client.listen('>')
-  await client.publish(...own.flatMap(({subjects}) => subjects.map((subject) => ({subject, data: subject}))))
+test.each(['2.10', 'newest'] as const)(
+  'subjects are mapped as nats-server %s does',
+  async (version) => {
+    const all = version === 'newest' ? [...MAPPINGS, ...NEW_MAPPINGS] : MAPPINGS
+    // Each mapping has another first token, so that one server can have all of them.
+    const own = all.map(([source, destination, ...subjects], i) => {
+      return {
+        source: `from${i}.${source}`,
+        destination: `to.${destination}`,
+        subjects: subjects.map((s) => `from${i}.${s}`),
+      }
+    })
 
-  const mapped = own.flatMap(({source, destination, subjects}) => {
-    const map = subjectMapping(source, destination)
-    return subjects.map((subject) => `${subject} -> ${map(subject) ?? subject}`)
-  })
-  expect(mapped).toEqual(inbox.messages.map((message) => `${message.string()} -> ${message.subject}`))
-})
+    const mappings = own.map(
+      ({source, destination}) => `${JSON.stringify(source)}: ${JSON.stringify(destination)}`,
+    )
+    const {url} = await startServer({version, config: `mappings {\n${mappings.join('\n')}\n}`})
+    const client = await connectTo(url)
+    const inbox = await client.listen('>')
+    await client.publish(
+      ...own.flatMap(({subjects}) => subjects.map((subject) => ({subject, data: subject}))),
+    )
+
+    const mapped = own.flatMap(({source, destination, subjects}) => {
+      const map = subjectMapping(source, destination)
+      return subjects.map((subject) => `${subject} -> ${map(subject) ?? subject}`)
+    })
+    expect(mapped).toEqual(
+      inbox.messages.map((message) => `${message.string()} -> ${message.subject}`),
+    )
+  },
+)
 
 test.each(['2.10', 'newest'] as const)(
   'mappings that nats-server %s refuses are refused with its messages',
@@ -111,7 +122,9 @@ test.each(['2.10', 'newest'] as const)(
       return `A${i} { mappings { ${JSON.stringify(source)}: ${JSON.stringify(destination)} } }`
     })
     writeFileSync(file, `accounts {\n${accounts.join('\n')}\n}`)
-    const {stderr} = spawnSync((await installedServer(version))!, ['-t', '-c', file], {encoding: 'utf8'})
+    const {stderr} = spawnSync((await installedServer(version))!, ['-t', '-c', file], {
+      encoding: 'utf8',
+    })
 
     for (const [i, [source, destination]] of all.entries()) {
       const reason = new RegExp(`:${i + 2}:\\d+: .*?(invalid .*)`).exec(stderr)?.[1]

@@ -3,14 +3,20 @@ import {UsageError} from '../../../src/lib/base/errors.ts'
 import {checkSubject} from '../../../src/lib/message/subject.ts'
 
 describe('checkSubject', () => {
-  test.each(['a', 'a.b-c_d', '$JS.API.INFO', 'a*b.c>', 'ü.é', 'a\u0001b'])('accepts %s to publish to', (subject) => {
-    expect(checkSubject(subject)).toBe(subject)
-  })
+  test.each(['a', 'a.b-c_d', '$JS.API.INFO', 'a*b.c>', 'ü.é', 'a\u0001b'])(
+    'accepts %s to publish to',
+    (subject) => {
+      expect(checkSubject(subject)).toBe(subject)
+    },
+  )
 
-  test.each(['*', '>', 'a.*', 'a.*.b', 'a.>', '*.>'])('accepts %s only to subscribe to', (subject) => {
-    expect(checkSubject(subject, 'subject', {wildcards: true})).toBe(subject)
-    expect(() => checkSubject(subject)).toThrow('has a wildcard')
-  })
+  test.each(['*', '>', 'a.*', 'a.*.b', 'a.>', '*.>'])(
+    'accepts %s only to subscribe to',
+    (subject) => {
+      expect(checkSubject(subject, 'subject', {wildcards: true})).toBe(subject)
+      expect(() => checkSubject(subject)).toThrow('has a wildcard')
+    },
+  )
 
   test.each([
     ['', 'is empty'],

@@ -4,7 +4,8 @@ import {compileTemplate} from '../../../src/lib/message/templates.ts'
 
 const render = (text: string, count = 1) => compileTemplate(text, 'body').render({count})
 const request = {subject: 'weather.london.now', data: Buffer.from('b o d y')}
-const answer = (text: string) => compileTemplate(text, 'body', {inReply: true}).render({count: 0, request})
+const answer = (text: string) =>
+  compileTemplate(text, 'body', {inReply: true}).render({count: 0, request})
 
 describe('templates', () => {
   test('do not change text without actions', () => {
@@ -14,7 +15,9 @@ describe('templates', () => {
   })
 
   test('count, with spaces and a dot or without', () => {
-    expect(render('{{Count}} {{ Count }} {{.Count}} {{\tCount\n}} {{Cnt}} {{.Cnt}}', 7)).toBe('7 7 7 7 7 7')
+    expect(render('{{Count}} {{ Count }} {{.Count}} {{\tCount\n}} {{Cnt}} {{.Cnt}}', 7)).toBe(
+      '7 7 7 7 7 7',
+    )
   })
 
   test.each([
@@ -46,7 +49,9 @@ describe('templates', () => {
   })
 
   test('are dynamic only if messages can differ', () => {
-    expect(compileTemplate('{{printf "%03d" 7 | printf "<%s>"}}{{/* Count */}}', 'body').dynamic).toBe(false)
+    expect(
+      compileTemplate('{{printf "%03d" 7 | printf "<%s>"}}{{/* Count */}}', 'body').dynamic,
+    ).toBe(false)
     expect(compileTemplate('{{printf "%03d" Count}}', 'body').dynamic).toBe(true)
   })
 
@@ -63,12 +68,16 @@ describe('templates', () => {
 
   test('have four formats of the time', () => {
     const before = Date.now()
-    const [unix, nano, stamp, time] = render('{{Unix}}|{{UnixNano}}|{{TimeStamp}}|{{Time}}').split('|')
+    const [unix, nano, stamp, time] = render('{{Unix}}|{{UnixNano}}|{{TimeStamp}}|{{Time}}').split(
+      '|',
+    )
+
     const after = Date.now()
     const isBetween = (time: number, step: number) => {
       expect(time).toBeGreaterThan(before - step)
       expect(time).toBeLessThanOrEqual(after)
     }
+
     isBetween(1000 * Number(unix), 1000)
     isBetween(Number(BigInt(nano!) / 1_000_000n), 2)
     expect(stamp).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)$/)
@@ -153,6 +162,7 @@ describe('templates', () => {
         return (error as UsageError).hint
       }
     }
+
     expect(hintOf(false)).toBe(
       'known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS; --no-templates sends the text as it is',
     )

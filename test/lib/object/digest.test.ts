@@ -3,12 +3,10 @@ import {expect, test} from 'vitest'
 import {readDigest, writeDigest} from '../../../src/lib/object/meta.ts'
 
 const digest = createHash('sha256').update('hello object\n').digest()
-const [padded, standard, bare, hex] = [
-  'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j_g=',
-  'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j/g=',
-  'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j_g',
-  digest.toString('hex'),
-]
+const padded = 'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j_g='
+const standard = 'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j/g='
+const bare = 'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j_g'
+const hex = digest.toString('hex')
 
 test('a digest is written in base64url with its padding', () => {
   expect(writeDigest(digest)).toBe(`SHA-256=${padded}`)
@@ -26,9 +24,14 @@ test.each([
   expect(readDigest(text)).toEqual(digest)
 })
 
-test.each([undefined, '', 'SHA-256=', `MD5=${padded}`, padded, 'SHA-256=abcd', `SHA-256=${padded}${padded}`])(
-  '%s is no digest',
-  (text) => {
-    expect(readDigest(text)).toBeUndefined()
-  },
-)
+test.each([
+  undefined,
+  '',
+  'SHA-256=',
+  `MD5=${padded}`,
+  padded,
+  'SHA-256=abcd',
+  `SHA-256=${padded}${padded}`,
+])('%s is no digest', (text) => {
+  expect(readDigest(text)).toBeUndefined()
+})

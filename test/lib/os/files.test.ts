@@ -33,11 +33,15 @@ beforeEach(() => {
 /** Adds one to the number in a file, under the lock. */
 function increment(timeout = TIMEOUT): Promise<void> {
   const file = join(folder, 'number')
-  const add = () => writeFileSync(file, String(Number(existsSync(file) ? readFileSync(file, 'utf8') : 0) + 1))
+  const add = () =>
+    writeFileSync(file, String(Number(existsSync(file) ? readFileSync(file, 'utf8') : 0) + 1))
   return withLock(lock, add, timeout)
 }
 
-/** Stops the clock for the timeout of a lock, so that tests can advance it. `withLock` still polls every 2 to 12 ms. */
+/**
+ * Stops the clock for the timeout of a lock, so that tests can advance it. `withLock` still polls
+ * every 2 to 12 ms.
+ */
 function stopClock(): void {
   vi.useFakeTimers({toFake: ['performance']})
   onTestFinished(() => void vi.useRealTimers())
@@ -62,12 +66,14 @@ describe('withLock', () => {
     stopClock()
     writeFileSync(lock, '0')
     const waiting = increment(1000)
+
     for (let owner = 1; owner <= 12; owner++) {
       await sleep(20)
       vi.advanceTimersByTime(900)
       expect(existsSync(join(folder, 'number'))).toBe(false)
       writeFileSync(lock, String(owner))
     }
+
     rmSync(lock)
     await waiting
     expect(readFileSync(join(folder, 'number'), 'utf8')).toBe('1')
@@ -103,12 +109,14 @@ test('replaceFile never replaces a device', () => {
 test('replaceFile writes to a pipe by its name or descriptor', () => {
   const pipe = join(folder, 'pipe')
   execFileSync('sh', ['-c', 'mkfifo "$0"', pipe])
+
   const fd = openSync(pipe, 'r+')
   const buffer = Buffer.alloc(100)
   for (const path of [pipe, `/dev/fd/${fd}`]) {
     replaceFile(path, path)
     expect(buffer.toString('utf8', 0, readSync(fd, buffer))).toBe(path)
   }
+
   closeSync(fd)
   expect(statSync(pipe).isFIFO()).toBe(true)
 })
@@ -122,9 +130,14 @@ test('errors of replaceFile name the missing folder, or the file', () => {
     }
     return undefined
   }
-  expect(failed(join(folder, 'missing', 'file'))).toBe(`"${join(folder, 'missing')}" does not exist`)
+
+  expect(failed(join(folder, 'missing', 'file'))).toBe(
+    `"${join(folder, 'missing')}" does not exist`,
+  )
   replaceFile(join(folder, 'file'), 'text')
-  expect(failed(join(folder, 'file', 'x.yaml'))).toBe(`"${join(folder, 'file', 'x.yaml')}" is not in a folder`)
+  expect(failed(join(folder, 'file', 'x.yaml'))).toBe(
+    `"${join(folder, 'file', 'x.yaml')}" is not in a folder`,
+  )
 })
 
 test('replaceFile leaves no temporary files after a failure', () => {

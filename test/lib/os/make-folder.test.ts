@@ -27,7 +27,10 @@ describe('makeFolder', () => {
     expect(() => makeFolder(join(folder, 'link', 'x'))).toThrow()
   })
 
-  test.runIf(process.platform === 'linux')('fails where no folder can be created, instead of trying forever', () => {
-    expect(() => makeFolder('/proc/nats-test/x')).toThrow('ENOENT')
-  })
+  test.runIf(process.platform === 'linux')(
+    'fails where no folder can be created, instead of trying forever',
+    () => {
+      expect(() => makeFolder('/proc/nats-test/x')).toThrow('ENOENT')
+    },
+  )
 })

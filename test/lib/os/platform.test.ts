@@ -27,15 +27,20 @@ describe('the home folder', () => {
   })
 
   test('is read from the user database without these variables', () => {
-    for (const platform of ['linux', 'win32'] as const)
+    for (const platform of ['linux', 'win32'] as const) {
       expect(homeFolder({HOME: '', USERPROFILE: ''}, platform)).toBe(userInfo().homedir)
+    }
   })
 })
 
 test('XDG_CACHE_HOME is ignored unless it is absolute', () => {
   const home = {HOME: '/home/ann', USERPROFILE: '/home/ann'}
-  expect(ownCache('x', {...home, XDG_CACHE_HOME: '/var/cache'})).toBe(join('/var/cache', 'nats', 'x'))
-  expect(ownCache('x', {...home, XDG_CACHE_HOME: 'cache'})).toBe(join('/home/ann', '.cache', 'nats', 'x'))
+  expect(ownCache('x', {...home, XDG_CACHE_HOME: '/var/cache'})).toBe(
+    join('/var/cache', 'nats', 'x'),
+  )
+  expect(ownCache('x', {...home, XDG_CACHE_HOME: 'cache'})).toBe(
+    join('/home/ann', '.cache', 'nats', 'x'),
+  )
 })
 
 describe('an operation on a file that another program has open', () => {
@@ -61,7 +66,8 @@ describe('an operation on a file that another program has open', () => {
 
 test('a renamed file replaces an existing one', () => {
   const folder = temporaryFolder()
-  const [from, to] = [join(folder, 'from'), join(folder, 'to')]
+  const from = join(folder, 'from')
+  const to = join(folder, 'to')
   writeFileSync(from, 'new')
   writeFileSync(to, 'old')
   renameFile(from, to)
@@ -122,6 +128,7 @@ test('programs are named, found and started as each system requires', () => {
   expect(archiver({}, 'darwin')).toBe('tar')
   expect(background('win32')).toEqual({detached: false, windowsHide: true})
   expect(background('linux').detached).toBe(true)
+
   expect(shellCommand('code --wait', 'C:\\a b\\x.yaml', 'win32')).toEqual([
     'code --wait "C:\\a b\\x.yaml"',
     [],

@@ -6,7 +6,9 @@ test('quotes cells if necessary', () => {
     ['a, "b"\nc', 18446744073709551615n, true],
     ['', undefined, 0.5],
   ]
-  expect(renderCsv(['name', 'seq', 'ok'], rows)).toBe('name,seq,ok\n"a, ""b""\nc",18446744073709551615,true\n,,0.5\n')
+  expect(renderCsv(['name', 'seq', 'ok'], rows)).toBe(
+    'name,seq,ok\n"a, ""b""\nc",18446744073709551615,true\n,,0.5\n',
+  )
 })
 
 test('escapes formulas, but not numbers', () => {

@@ -15,12 +15,14 @@ test('shows five findings of each check, and a shared command once', async () =>
     ...Array.from({length: 6}, (_, i) => finding('own', i, `nats ${i}`)),
     finding('bad', 1),
   ])
+
   const checks = {
     same: {title: 'Same'},
     own: {title: 'Own', why: 'It hurts.'},
     bad: {title: 'Bad'},
     well: {title: 'Well'},
   }
+
   expect(String(await renderFindings(findings, checks, '7 servers'))).toBe(`CRITICAL Bad
   N1: is wrong
 

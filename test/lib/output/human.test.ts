@@ -1,5 +1,13 @@
 import {expect, test} from 'vitest'
-import {bytes, clock, dateTime, duration, goDuration, number, shortList} from '../../../src/lib/output/human.ts'
+import {
+  bytes,
+  clock,
+  dateTime,
+  duration,
+  goDuration,
+  number,
+  shortList,
+} from '../../../src/lib/output/human.ts'
 
 test.each([
   [0, '0s'],

@@ -11,7 +11,10 @@ const {nats} = await startServer({jetstream: true})
  */
 async function modeAfter(script: string): Promise<string[]> {
   const cwd = temporaryFolder()
-  const {stdout} = await nats.shellInTerminal(`exec bash -m -c '${script}; echo END; stty -a < /dev/tty'`, {cwd}).done
+  const {stdout} = await nats.shellInTerminal(
+    `exec bash -m -c '${script}; echo END; stty -a < /dev/tty'`,
+    {cwd},
+  ).done
   expect(stdout).toContain('END')
   return stdout.split('END')[1]!.split(/[\s;]+/)
 }
@@ -37,7 +40,10 @@ test('a prompt that is killed restores the terminal', async () => {
   expect(mode).toEqual(expect.arrayContaining(['echo', 'icanon']))
 })
 
-/** Starts an interactive bash. Returns a function that types text, and waits for the expected output. */
+/**
+ * Starts an interactive bash. Returns a function that types text, and waits for the expected
+ * output.
+ */
 async function openBash() {
   const bash = nats.shellInTerminal("stty echo; PS1='ready> ' exec bash --norc --noprofile -i")
   await bash.waitFor('stdout', /ready> /)
@@ -56,7 +62,10 @@ test('nats shell continues after Ctrl+Z and fg, and ends when it is killed while
   await type('fg\r', /\d> /)
   await type('pub greetings hello\r', /Published.*\d> /s)
   await type(CTRL_Z, /Stopped.*ready> /s)
-  await type('kill %1; while kill -0 %1 2> /dev/null; do sleep 0.01; done; jobs\r', /Exit 143.*ready> /s)
+  await type(
+    'kill %1; while kill -0 %1 2> /dev/null; do sleep 0.01; done; jobs\r',
+    /Exit 143.*ready> /s,
+  )
   await type('stty -a\r', /[^-]echo .*ready> /s)
 })
 

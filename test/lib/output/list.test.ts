@@ -29,6 +29,8 @@ test('the problem gets the remaining space', () => {
   ]
   expect(render(80, rows)[1]).toMatch(/ NEW has 5 unacknowledged messages, as m.*…$/)
   expect(render(160, rows)[1]).toMatch(/ORDERS .* 4,210 .* NEW has 5 .* nothing more is delivered$/)
-  for (const width of [10, 20, 40, 80, 160])
+
+  for (const width of [10, 20, 40, 80, 160]) {
     for (const line of render(width, rows)) expect(line.length).toBeLessThanOrEqual(width)
+  }
 })

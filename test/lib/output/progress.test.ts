@@ -14,7 +14,9 @@ test('a progress bar shows the total and the time left', () => {
 
 const marks = (count: number, perSecond: (i: number) => number) => {
   const all = [{done: 0, elapsed: 0}]
-  for (let i = 1; i < count; i++) all.push({done: all.at(-1)!.done + perSecond(i) / 4, elapsed: 250 * i})
+  for (let i = 1; i < count; i++) {
+    all.push({done: all.at(-1)!.done + perSecond(i) / 4, elapsed: 250 * i})
+  }
   return all
 }
 const whole = ({before, plot, after}: ReturnType<typeof rateLine>) => before + plot + after
@@ -31,7 +33,9 @@ test('a rate line has a bar, the rate, a plot and the time left', () => {
     marks(5, (i) => 100 * i),
     100,
   )
-  expect(whole(line)).toBe(' 25% ║██████████░░░░░░░░░░░░░░░░░░░░░░░░░░░░░░║      250 msgs/s ▃▅▇█  3.00s left')
+  expect(whole(line)).toBe(
+    ' 25% ║██████████░░░░░░░░░░░░░░░░░░░░░░░░░░░░░░║      250 msgs/s ▃▅▇█  3.00s left',
+  )
 })
 
 test('the rate covers the last second', () => {
@@ -77,9 +81,9 @@ test('without an end there is no bar', () => {
 })
 
 test('without progress, there is a text with the elapsed time', () => {
-  expect(whole(rateLine({waiting: 'Waiting for the first message'}, [{done: 0, elapsed: 12_400}], 100))).toBe(
-    'Waiting for the first message, 12.00s',
-  )
+  expect(
+    whole(rateLine({waiting: 'Waiting for the first message'}, [{done: 0, elapsed: 12_400}], 100)),
+  ).toBe('Waiting for the first message, 12.00s')
 })
 
 describe('is never wider than the terminal', () => {
@@ -90,8 +94,8 @@ describe('is never wider than the terminal', () => {
     {waiting: 'Waiting for the first message'},
   ]
   test.each(options)('%j', (option) => {
-    for (const count of [1, 2, 30])
-      for (let width = 1; width < 130; width++)
+    for (const count of [1, 2, 30]) {
+      for (let width = 1; width < 130; width++) {
         expect(
           [
             ...whole(
@@ -103,5 +107,7 @@ describe('is never wider than the terminal', () => {
             ),
           ].length,
         ).toBeLessThanOrEqual(width)
+      }
+    }
   })
 })

@@ -4,7 +4,9 @@ import {renderRecord} from '../../../src/lib/output/record.ts'
 test('renders very many lines', () => {
   const lines = Array(300_000).fill('x').join('\n')
   const rows = Array.from({length: 300_000}, (_, i): [string, number] => [`${i}`, i])
-  expect(renderRecord('Many', [{rows: [['Text', lines]]}, {rows}]).split('\n')).toHaveLength(600_003)
+  expect(renderRecord('Many', [{rows: [['Text', lines]]}, {rows}]).split('\n')).toHaveLength(
+    600_003,
+  )
 })
 
 test('aligns the labels of all sections and omits undefined values', () => {

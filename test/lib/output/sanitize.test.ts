@@ -7,10 +7,16 @@ describe("other people's text", () => {
     ['\u001b]0;title\u0007\u001b[2J', '␛]0;title␇␛[2J'],
     ['a\0b\bc\rd\u000be\u007f', 'a␀b␈c␍d␋e\\u007f'],
     ['\u0080\u009b31m\u009f', '\\u0080\\u009b31m\\u009f'],
-    ['\u202eabc\u202c \u2066x\u2069 \u200e\u200f\u061c', '\\u202eabc\\u202c \\u2066x\\u2069 \\u200e\\u200f\\u061c'],
+    [
+      '\u202eabc\u202c \u2066x\u2069 \u200e\u200f\u061c',
+      '\\u202eabc\\u202c \\u2066x\\u2069 \\u200e\\u200f\\u061c',
+    ],
     ['a\u2028b\u2029c', 'a\\u2028b\\u2029c'],
     ['\ud800 \udc00 🚀', '\\ud800 \\udc00 🚀'],
-    ['tabs\tand\nlines, ä, 日本, \u200d and a\u0301 stay', 'tabs\tand\nlines, ä, 日本, \u200d and a\u0301 stay'],
+    [
+      'tabs\tand\nlines, ä, 日本, \u200d and a\u0301 stay',
+      'tabs\tand\nlines, ä, 日本, \u200d and a\u0301 stay',
+    ],
   ])('%j is shown as %j', (text, expected) => expect(sanitize(text)).toBe(expected))
 
   test('remains the same JSON', () => {
@@ -45,7 +51,12 @@ describe('colours', () => {
   type Env = Record<string, string>
 
   /** Returns whether a command prints colours to this stream. Discards the other stream. */
-  async function colours(command: string, stream: 'stdout' | 'stderr', terminal: boolean, env: Env): Promise<boolean> {
+  async function colours(
+    command: string,
+    stream: 'stdout' | 'stderr',
+    terminal: boolean,
+    env: Env,
+  ): Promise<boolean> {
     const quiet = `${command} ${stream === 'stdout' ? '2' : '1'}> /dev/null`
     const script = terminal ? `script -qefc '${quiet}' /dev/null` : quiet
     const {stdout, stderr} = await nats.shell(script, {env: {TERM: 'xterm', ...env}})
@@ -66,7 +77,10 @@ describe('colours', () => {
     [{FORCE_COLOR: ''}, true, false],
     [{FORCE_COLOR: '1', NO_COLOR: '1'}, false, false],
   ])('with %j: %j on a terminal, %j in a pipe', async (env, terminal, pipe) => {
-    const seen = [await colours(HELP, 'stdout', true, env), await colours(HELP, 'stdout', false, env)]
+    const seen = [
+      await colours(HELP, 'stdout', true, env),
+      await colours(HELP, 'stdout', false, env),
+    ]
     expect(seen).toEqual([terminal, pipe])
   })
 

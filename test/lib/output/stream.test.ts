@@ -24,7 +24,9 @@ describe('other programs can still write to a shared stdout after', () => {
     ['nats stream grep S one --raw', 'one\n'],
     ['nats consumer next S C --raw --no-ack', 'one\n'],
   ])('%s', async (command, result) => {
-    const {stdout, stderr, code} = await nats.shell(`${command} && head -c 5000000 /dev/zero`, {env: {NATS_URL: url}})
+    const {stdout, stderr, code} = await nats.shell(`${command} && head -c 5000000 /dev/zero`, {
+      env: {NATS_URL: url},
+    })
     expect(stderr).not.toContain('error')
     expect(stdout.slice(0, result.length)).toBe(result)
     expect(stdout).toHaveLength(result.length + 5_000_000)
@@ -32,8 +34,13 @@ describe('other programs can still write to a shared stdout after', () => {
   })
 })
 
-test.runIf(process.platform === 'linux')('a full disk is an error, even for little output', async () => {
-  const {stderr, code} = await nats.shell('nats stream cat S --raw > /dev/full', {env: {NATS_URL: url}})
-  expect(stderr).toContain('ENOSPC')
-  expect(code).toBe(1)
-})
+test.runIf(process.platform === 'linux')(
+  'a full disk is an error, even for little output',
+  async () => {
+    const {stderr, code} = await nats.shell('nats stream cat S --raw > /dev/full', {
+      env: {NATS_URL: url},
+    })
+    expect(stderr).toContain('ENOSPC')
+    expect(code).toBe(1)
+  },
+)

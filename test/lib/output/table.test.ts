@@ -66,12 +66,16 @@ describe('a framed table', () => {
   })
 
   test('centers its title', () => {
-    const [, title] = String(renderTable('Count', ['Number', 'Name'], [[1, 'a']], {right: [0]})).split('\n')
+    const [, title] = String(
+      renderTable('Count', ['Number', 'Name'], [[1, 'a']], {right: [0]}),
+    ).split('\n')
     expect(title).toBe('│     Count     │')
   })
 
   test('has only a head without rows', () => {
-    expect(String(renderTable('T', ['A'], []))).toBe(['╭───╮', '│ T │', '├───┤', '│ A │', '╰───╯'].join('\n'))
+    expect(String(renderTable('T', ['A'], []))).toBe(
+      ['╭───╮', '│ T │', '├───┤', '│ A │', '╰───╯'].join('\n'),
+    )
   })
 
   test('aligns columns with wide characters, line breaks and long titles', () => {
@@ -96,10 +100,14 @@ describe('a framed table', () => {
 
   test.each([1, 100, 1000])('aligns all of its rows: %d', (count) => {
     const rows = Array.from({length: count}, (_, i) => [`name ${i}`, i])
-    const lines = String(renderTable('Many', ['Name', 'Number'], rows, {totals: ['', count]})).split('\n')
+    const lines = String(
+      renderTable('Many', ['Name', 'Number'], rows, {totals: ['', count]}),
+    ).split('\n')
     expect(lines).toHaveLength(count + 8)
     expect(new Set(lines.map((line) => line.length)).size).toBe(1)
-    expect(lines.slice(5, -3).map((line) => line.split(/[│ ]+/)[2])).toEqual(rows.map((_, i) => String(i)))
+    expect(lines.slice(5, -3).map((line) => line.split(/[│ ]+/)[2])).toEqual(
+      rows.map((_, i) => String(i)),
+    )
   })
 })
 
@@ -107,7 +115,9 @@ describe('a table with more than 1,000 rows', () => {
   const rows = Array.from({length: 1001}, (_, i) => [`name ${i}`, i, 'two\nlines'])
 
   test('has no frame', () => {
-    const table = renderTable('Many', ['Name', 'Number', 'Text'], rows, {totals: ['Totals', 500_500]})
+    const table = renderTable('Many', ['Name', 'Number', 'Text'], rows, {
+      totals: ['Totals', 500_500],
+    })
     const lines = String(table).split('\n')
     expect(lines).toHaveLength(1004)
     expect(lines[0]).toBe('Many')
@@ -123,6 +133,7 @@ describe('a table with more than 1,000 rows', () => {
       colors: false,
       columns: Infinity,
     })
+
     const pages = [...pieces].map((page) => page.split('\n').length - 1)
     expect(pages[0]).toBe(0)
     expect(Math.max(...pages)).toBe(250)
@@ -137,7 +148,8 @@ describe('on a narrow terminal', () => {
     ['RETURNS', 'e\u0301'.repeat(20), '5', ''],
   ]
   const table = renderTable('A title of several words', head, rows, {shorten: [1], drop: [3, 1]})
-  const widest = (text: string) => Math.max(...text.split('\n').map((line) => [...line.normalize()].length))
+  const widest = (text: string) =>
+    Math.max(...text.split('\n').map((line) => [...line.normalize()].length))
 
   test.each([
     [62, 62],
@@ -155,11 +167,16 @@ describe('on a narrow terminal', () => {
     expect(on(42, table)).toContain('what was ordered')
     expect(on(33, table)).toContain('what was o…')
     expect(on(30, table)).not.toContain('Description')
-    for (const columns of [42, 33, 30]) expect(widest(on(columns, table))).toBeLessThanOrEqual(columns)
+    for (const columns of [42, 33, 30]) {
+      expect(widest(on(columns, table))).toBeLessThanOrEqual(columns)
+    }
   })
 
   test('wraps a wide title', () => {
-    expect(on(20, table).split('\n').slice(1, 3)).toEqual(['│    A title of   │', '│  several words  │'])
+    expect(on(20, table).split('\n').slice(1, 3)).toEqual([
+      '│    A title of   │',
+      '│  several words  │',
+    ])
   })
 
   test('shows each value on its own lines if nothing else fits', () => {
@@ -196,8 +213,13 @@ test.each([
   expect(String(table).split('\n')[3]).toBe(bare)
   const lines = on(80, table, true).split('\n')
   expect(lines[3]).toBe(coloured)
-  if (scheme === 'blue')
-    expect([lines[0], lines.at(-1)]).toEqual(['\u001b[34m╭───╮\u001b[39m', '\u001b[34m╰───╯\u001b[39m'])
+
+  if (scheme === 'blue') {
+    expect([lines[0], lines.at(-1)]).toEqual([
+      '\u001b[34m╭───╮\u001b[39m',
+      '\u001b[34m╰───╯\u001b[39m',
+    ])
+  }
 })
 
 test('shortens cells in linear time', () => {

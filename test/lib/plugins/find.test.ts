@@ -9,6 +9,7 @@ test.each([
   ['nats-hello.EXE', true, undefined, 'nats-hello'],
   ['nats-hello.cmd', true, '.COM;.CMD', 'nats-hello'],
   ['nats-hello.exe', true, '.COM;.CMD', undefined],
-])('%s is run without the extension of Windows (%s, PATHEXT %s)', (file, windows, extensions, typed) =>
-  expect(typedName(file, windows, extensions)).toBe(typed),
+])(
+  '%s is run without the extension of Windows (%s, PATHEXT %s)',
+  (file, windows, extensions, typed) => expect(typedName(file, windows, extensions)).toBe(typed),
 )

@@ -5,7 +5,11 @@ import {type Answer, readAnswer} from '../../../src/lib/system/answer.ts'
 /** A server with connections 0, 1, …; the first is idle longest. */
 function load(name: string, cluster: string, count: number): ServerLoad {
   const {server} = readAnswer(JSON.stringify({server: {name, cluster}, data: {}})) as Answer
-  return {server, count, closable: Array.from({length: count}, (_, cid) => ({cid, age: 1000 - cid, idle: 1000 - cid}))}
+  return {
+    server,
+    count,
+    closable: Array.from({length: count}, (_, cid) => ({cid, age: 1000 - cid, idle: 1000 - cid})),
+  }
 }
 
 const closed = (loads: ServerLoad[], elapsed?: number) =>

@@ -2,7 +2,11 @@ import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '../../../src/lib/flags/usage.ts'
 import {newStream} from '../../../src/lib/jetstream/config/stream-fields.ts'
 import type {StreamConfig} from '../../../src/lib/jetstream/streams.ts'
-import {buildStream, contradictions, type StreamOptions} from '../../../src/lib/stream/config/flags.ts'
+import {
+  buildStream,
+  contradictions,
+  type StreamOptions,
+} from '../../../src/lib/stream/config/flags.ts'
 
 /** A configuration with an unknown field. */
 const existing: StreamConfig = {
@@ -24,7 +28,9 @@ const edit = (options: StreamOptions) => {
 
 describe('newStream', () => {
   test('has the defaults of the Go client', () => {
-    expect(JSON.parse(JSON.stringify(buildStream(newStream('TMP'), {subjects: ['tmp.>']})))).toEqual({
+    expect(
+      JSON.parse(JSON.stringify(buildStream(newStream('TMP'), {subjects: ['tmp.>']}))),
+    ).toEqual({
       name: 'TMP',
       subjects: ['tmp.>'],
       retention: 'limits',
@@ -84,11 +90,20 @@ describe('buildStream', () => {
     [{'limit-consumer-inactive': 1e9}, {consumer_limits: {inactive_threshold: 1e9}}],
     [{'limit-consumer-max-pending': 5}, {consumer_limits: {max_ack_pending: 5}}],
     [{tag: ['x', 'y']}, {placement: {cluster: 'C1', tags: ['x', 'y']}}],
-    [{metadata: ['a=b=c', 'd:']}, {metadata: {a: 'b=c', d: '', '_nats.ver': '2.15.1', '_nats.level': '5'}}],
+    [
+      {metadata: ['a=b=c', 'd:']},
+      {metadata: {a: 'b=c', d: '', '_nats.ver': '2.15.1', '_nats.level': '5'}},
+    ],
     [{'republish-headers': true}, {republish: {src: 'a', dest: 'b', headers_only: true}}],
     [{'republish-destination': 'c'}, {republish: {src: 'a', dest: 'c'}}],
-    [{'transform-source': 'a.*', 'transform-destination': 'b.*'}, {subject_transform: {src: 'a.*', dest: 'b.*'}}],
-    [{source: ['A', '{"name":"B","opt_start_seq":5}']}, {sources: [{name: 'A'}, {name: 'B', opt_start_seq: 5}]}],
+    [
+      {'transform-source': 'a.*', 'transform-destination': 'b.*'},
+      {subject_transform: {src: 'a.*', dest: 'b.*'}},
+    ],
+    [
+      {source: ['A', '{"name":"B","opt_start_seq":5}']},
+      {sources: [{name: 'A'}, {name: 'B', opt_start_seq: 5}]},
+    ],
   ])('%j changes %j and nothing else', (options, changes) => {
     expect(edit(options)).toEqual({...existing, ...changes})
   })
@@ -96,19 +111,28 @@ describe('buildStream', () => {
   test('removes settings', () => {
     const {republish: _, ...rest} = existing
     expect(edit({'no-republish': true})).toEqual(rest)
-    expect(buildStream({...existing, subjects: [], mirror: {name: 'X'}}, {'no-mirror': true})).not.toHaveProperty(
-      'mirror',
-    )
+    expect(
+      buildStream({...existing, subjects: [], mirror: {name: 'X'}}, {'no-mirror': true}),
+    ).not.toHaveProperty('mirror')
   })
 
   test.each<[StreamOptions, string]>([
-    [{'transform-source': 'a'}, '--transform-source and --transform-destination must be used together'],
-    [{'transform-destination': 'a'}, '--transform-source and --transform-destination must be used together'],
+    [
+      {'transform-source': 'a'},
+      '--transform-source and --transform-destination must be used together',
+    ],
+    [
+      {'transform-destination': 'a'},
+      '--transform-source and --transform-destination must be used together',
+    ],
     [{mirror: 'X', source: ['Y']}, '--mirror and --source contradict each other'],
     [{mirror: 'X', subjects: ['a']}, '--mirror and --subjects contradict each other'],
     [{mirror: 'X'}, 'a mirror cannot have subjects'],
     [{mirror: 'X', 'no-mirror': true}, '--mirror and --no-mirror contradict each other'],
-    [{'no-transform': true, 'transform-source': 'a'}, '--no-transform and --transform-source contradict each other'],
+    [
+      {'no-transform': true, 'transform-source': 'a'},
+      '--no-transform and --transform-source contradict each other',
+    ],
     [{mirror: '{"nam":"X"}'}, '--mirror: the JSON has no stream "name"'],
     [{source: ['{bad']}, '--source is not JSON'],
     [{metadata: ['a']}, '"a" is not KEY=VALUE'],

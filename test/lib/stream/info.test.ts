@@ -3,7 +3,9 @@ import {readStreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {renderStreamInfo, renderStreamState} from '../../../src/lib/stream/info.ts'
 
 const show = (config: object, rest: object = {}) =>
-  renderStreamInfo(readStreamInfo({config: {name: 'A', ...config}, ts: '2026-11-21T12:00:00Z', ...rest} as never))
+  renderStreamInfo(
+    readStreamInfo({config: {name: 'A', ...config}, ts: '2026-11-21T12:00:00Z', ...rest} as never),
+  )
 /** The rows of a section, without its title and their indentation. */
 const section = (text: string, title: string) =>
   text
@@ -33,6 +35,7 @@ describe('renderStreamInfo', () => {
         sources: [{name: 'S', active: -1}],
       },
     )
+
     expect(full.match(/^[A-Z].*/gm)).toEqual([
       'Information for Stream A created unknown',
       'Options:',
@@ -44,6 +47,7 @@ describe('renderStreamInfo', () => {
       'Source Information:',
       'State:',
     ])
+
     expect(
       full
         .split('\n\n')[1]!
@@ -98,11 +102,13 @@ describe('renderStreamInfo', () => {
         ],
       },
     )
+
     expect(section(text, 'Replication')).toEqual([
       'Sources: S1, Start Seq: 1,234',
       'S2, Start Time: 2026-01-02 03:04:05.123456789 +0000 UTC',
       'S3, API Prefix: $JS.x.API, Delivery Prefix: dd',
     ])
+
     expect(section(text, 'Source Information')).toEqual([
       'Stream Name: S0',
       'Subject Filter: a.*',
@@ -135,7 +141,15 @@ describe('renderStreamInfo', () => {
       {name: 'n3', current: false, lag: 1},
       {name: 'n4', current: false, offline: true, active: 9223372036854775807n, lag: 1234},
     ]
-    const cluster = {name: 'C', raft_group: 'S-R3F', leader: 'n1', leader_since: '2026-11-21T11:59:58.5Z', replicas}
+
+    const cluster = {
+      name: 'C',
+      raft_group: 'S-R3F',
+      leader: 'n1',
+      leader_since: '2026-11-21T11:59:58.5Z',
+      replicas,
+    }
+
     expect(section(show({}, {cluster}), 'Cluster Information')).toEqual([
       'Name: C',
       'Cluster Group: S-R3F',
@@ -159,12 +173,16 @@ describe('renderStreamState', () => {
       consumer_count: 2,
       lost: {msgs: [1, 2], bytes: 20},
     }
+
     const metadata = {'_nats.ver': '2.15.1', '_nats.level': '5', '_nats.req.level': '2'}
     const alternates = [
       {name: 'LONG', cluster: 'C1'},
       {name: 'A', domain: 'D'},
     ]
-    const text = renderStreamState(readStreamInfo({config: {name: 'A', metadata}, state, alternates} as never))
+    const text = renderStreamState(
+      readStreamInfo({config: {name: 'A', metadata}, state, alternates} as never),
+    )
+
     expect(text).toBe(`State for Stream A created unknown
 
 State:

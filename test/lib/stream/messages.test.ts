@@ -13,8 +13,10 @@ describe('the reply subject of a delivery', () => {
     frame.chunk = Buffer.from(`MSG a 1 ${reply} 5\r\n`)
     frame.replyStart = 8
     frame.replyEnd = 8 + reply.length
+
     const delivery = new Delivery()
     if (!delivery.read(frame)) return undefined
+
     const {sequence, consumerSequence, pending, time} = delivery
     return {sequence, consumerSequence, pending, time}
   }
@@ -26,8 +28,9 @@ describe('the reply subject of a delivery', () => {
     ['with a random token behind that', '$JS.ACK._.AhAsH.S.c.1.20.3.1795298867527242618.17.xYz1'],
   ])('%s', (_, reply) => expect(read(reply)).toEqual(expected))
 
-  test.each(['', '$JS.FC.S.c.x1', '_INBOX.abc.1', '$JS.ACK.S.c.1'])('is not recognized in %j', (reply) =>
-    expect(read(reply)).toBeUndefined(),
+  test.each(['', '$JS.FC.S.c.x1', '_INBOX.abc.1', '$JS.ACK.S.c.1'])(
+    'is not recognized in %j',
+    (reply) => expect(read(reply)).toBeUndefined(),
   )
 })
 
@@ -39,7 +42,9 @@ describe('positions', () => {
   test('a duration is that long ago', () => expect(parse('1h30m')).toEqual({time: now - 5_400_000}))
   test('a time with its zone', () => {
     expect(parse('2026-11-21T21:16:59Z')).toEqual({time: Date.parse('2026-11-21T21:16:59Z')})
-    expect(parse('2026-11-21T21:16:59.652847765+02:00')).toEqual({time: Date.parse('2026-11-21T19:16:59.652Z')})
+    expect(parse('2026-11-21T21:16:59.652847765+02:00')).toEqual({
+      time: Date.parse('2026-11-21T19:16:59.652Z'),
+    })
   })
   test('a time without a zone is local', () => {
     expect(parse('2026-11-21 21:16')).toEqual({time: new Date(2026, 10, 21, 21, 16).getTime()})
@@ -52,7 +57,12 @@ describe('positions', () => {
 })
 
 describe('JSON paths', () => {
-  const document = {order: {items: [{sku: 'a'}, {sku: 'b', 'odd.name': 1}], state: null}, '': 7, 'x y': {z: 2}}
+  const document = {
+    order: {items: [{sku: 'a'}, {sku: 'b', 'odd.name': 1}], state: null},
+    '': 7,
+    'x y': {z: 2},
+  }
+
   test.each<[string, unknown[]]>([
     ['.order.items[0].sku', ['a']],
     ['$.order.items[1].sku', ['b']],
@@ -71,8 +81,9 @@ describe('JSON paths', () => {
     ['$', [document]],
   ])('%s', (path, found) => expect(compileJsonPath(path)(document)).toEqual(found))
 
-  test.each(['a..b', '.a[', '.a[x]', '.a b', '[["a"]]', '.a.', '["\\q"]', '["a\nb"]'])('%j is not a path', (path) =>
-    expect(() => compileJsonPath(path)).toThrow(/is not a valid path/),
+  test.each(['a..b', '.a[', '.a[x]', '.a b', '[["a"]]', '.a.', '["\\q"]', '["a\nb"]'])(
+    '%j is not a path',
+    (path) => expect(() => compileJsonPath(path)).toThrow(/is not a valid path/),
   )
 })
 
@@ -82,24 +93,29 @@ describe('matchers', () => {
     headers: [['Nats-Msg-Id', '17']] as [string, string][],
     data: Buffer.from('{"state":"paid","lines":[{"n":3}]}\nsecond line'),
   }
+
   const json = {...message, data: Buffer.from('{"state":"paid","lines":[{"n":3}]}')}
-  const matches = (options: Partial<MatchOptions>, of = message) => compileMatcher({places: ['body'], ...options})(of)
+  const matches = (options: Partial<MatchOptions>, of = message) =>
+    compileMatcher({places: ['body'], ...options})(of)
 
   test('search the body line by line', () => {
     expect(matches({pattern: '^second line$'})).toBe(true)
     expect(matches({pattern: 'orders'})).toBe(false)
   })
+
   test('search the subject and the headers', () => {
     expect(matches({pattern: '^orders\\.', places: ['subject']})).toBe(true)
     expect(matches({pattern: '^Nats-Msg-Id: 17$', places: ['headers']})).toBe(true)
     expect(matches({pattern: 'paid', places: ['headers', 'subject']})).toBe(false)
     expect(matches({pattern: 'paid', places: ['headers', 'body']})).toBe(true)
   })
+
   test('support plain text, any case and inversion', () => {
     expect(matches({pattern: '[{"N"', fixed: true})).toBe(false)
     expect(matches({pattern: '[{"N"', fixed: true, ignoreCase: true})).toBe(true)
     expect(matches({pattern: 'paid', invert: true})).toBe(false)
   })
+
   test('search the values at a JSON path', () => {
     expect(matches({pattern: '^paid$', jsonPath: '.state'}, json)).toBe(true)
     expect(matches({pattern: '^3$', jsonPath: '.lines[*].n'}, json)).toBe(true)
@@ -108,9 +124,13 @@ describe('matchers', () => {
     expect(matches({jsonPath: '.state'}, message)).toBe(false)
   })
   test('search bytes that are not text', () =>
-    expect(matches({pattern: '\\xff\\x00'}, {...message, data: Buffer.from([1, 0xff, 0])})).toBe(true))
+    expect(matches({pattern: '\\xff\\x00'}, {...message, data: Buffer.from([1, 0xff, 0])})).toBe(
+      true,
+    ))
   test('report an invalid expression', () =>
-    expect(() => matches({pattern: '(x'})).toThrow('"(x" is not a regular expression: Unterminated group'))
+    expect(() => matches({pattern: '(x'})).toThrow(
+      '"(x" is not a regular expression: Unterminated group',
+    ))
 })
 
 describe('context', () => {
@@ -119,7 +139,11 @@ describe('context', () => {
     const window = contextWindow(before, after, ({stored, match, gap}) => {
       shown += `${gap ? '|' : ''}${match ? stored.sequence : `(${stored.sequence})`}`
     })
-    for (const [i, mark] of [...row].entries()) window.add({sequence: i} as StreamMessage, mark === 'x')
+
+    for (const [i, mark] of [...row].entries()) {
+      window.add({sequence: i} as StreamMessage, mark === 'x')
+    }
+
     return shown
   }
   test.each([
@@ -129,5 +153,7 @@ describe('context', () => {
     [1, 1, 'x--x', '0(1)(2)3'],
     [1, 1, 'x---x-', '0(1)|(3)4(5)'],
     [2, 2, 'xx---', '01(2)(3)'],
-  ])('%i before and %i after in %s', (before, after, row, shown) => expect(show(before, after, row)).toBe(shown))
+  ])('%i before and %i after in %s', (before, after, row, shown) =>
+    expect(show(before, after, row)).toBe(shown),
+  )
 })

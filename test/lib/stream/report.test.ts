@@ -22,14 +22,21 @@ const cluster = {
 }
 
 describe('readStreamInfo', () => {
-  test.each([{}, {config: null}, {config: {}}, {config: 'x'}, {config: {name: 5}}])('refuses %j', (answer) => {
-    expect(() => readStreamInfo(answer as never)).toThrow('it has no configuration')
-  })
+  test.each([{}, {config: null}, {config: {}}, {config: 'x'}, {config: {name: 5}}])(
+    'refuses %j',
+    (answer) => {
+      expect(() => readStreamInfo(answer as never)).toThrow('it has no configuration')
+    },
+  )
 
   test.each([
     {},
     {state: null, sources: null, mirror: null, cluster: null, alternates: null},
-    {state: {messages: null, first_ts: null}, sources: [null], cluster: {name: 'C', replicas: null}},
+    {
+      state: {messages: null, first_ts: null},
+      sources: [null],
+      cluster: {name: 'C', replicas: null},
+    },
     {cluster: {name: 'C', replicas: [null, {}]}, sources: [{}], created: 'never', metadata: 5},
   ])('renders a stream with %j only', (rest) => {
     const info = stream({subjects: null, metadata: null, placement: null, sources: null}, rest)
@@ -50,8 +57,19 @@ describe('reports', () => {
     const big = stream({}, {state: {messages: 9223372036854775807n, bytes: 10_199, num_deleted: 1}})
     const small = stream({name: 'B'})
     const row = (raw: boolean, name: string) => cells(renderReport([big, small], raw), name)
-    expect(row(false, 'A')?.slice(5, 9)).toEqual([' 9,223,372,036,854,775,807 ', ' 10 KiB ', '    0 ', '       1 '])
-    expect(row(true, 'A')?.slice(5, 9)).toEqual([' 9223372036854775807 ', ' 10199 ', '    0 ', '       1 '])
+    expect(row(false, 'A')?.slice(5, 9)).toEqual([
+      ' 9,223,372,036,854,775,807 ',
+      ' 10 KiB ',
+      '    0 ',
+      '       1 ',
+    ])
+
+    expect(row(true, 'A')?.slice(5, 9)).toEqual([
+      ' 9223372036854775807 ',
+      ' 10199 ',
+      '    0 ',
+      '       1 ',
+    ])
     expect(row(true, 'B')?.slice(4, 7)).toEqual(['         0 ', '                   0 ', '     0 '])
   })
 
@@ -62,7 +80,9 @@ describe('reports', () => {
     ]
     const list = listReplications([stream({}, {sources})])
     expect(list.map(({state}) => state.name)).toEqual(['B', 'Z'])
-    const row = (raw: boolean, name: string) => cells(renderReplication(list, raw), name)?.slice(5, 8)
+
+    const row = (raw: boolean, name: string) =>
+      cells(renderReplication(list, raw), name)?.slice(5, 8)
     expect(row(false, 'B')).toEqual([' b.* untransformed      ', '  547ms ', ' 1,234 '])
     expect(row(true, 'B')?.slice(1)).toEqual([' 546.840977ms ', ' 1234 '])
     expect(row(true, 'Z')?.slice(1)).toEqual(['        never ', '    5 '])
@@ -83,6 +103,7 @@ describe('reports', () => {
         },
       ),
     ])
+
     expect(toDot(list)).toBe(`digraph  {
 	label="Stream Replication Structure";
 	n1[label="A"];
@@ -105,7 +126,10 @@ describe('streamWarnings', () => {
   test('returns no warnings for a healthy stream', () => {
     const healthy = {...cluster, replicas: [{name: 'n1', current: true, lag: 0}]}
     expect(
-      warnings({max_msgs: 10}, {cluster: healthy, state: {messages: 10}, mirror: {name: 'X', active: 1e9}}),
+      warnings(
+        {max_msgs: 10},
+        {cluster: healthy, state: {messages: 10}, mirror: {name: 'X', active: 1e9}},
+      ),
     ).toEqual([])
   })
 
@@ -138,14 +162,19 @@ describe('streamWarnings', () => {
       'has 90% of its 10 messages; the oldest dead letters are dropped at the limit',
     ],
     [{max_consumers: 2}, {state: {consumer_count: 2}}, 'has all of the 2 consumers that it allows'],
-    [{}, {mirror: {name: 'X', active: 300e9, lag: 5}}, 'has not heard from X for 5m0s, 5 messages behind'],
+    [
+      {},
+      {mirror: {name: 'X', active: 300e9, lag: 5}},
+      'has not heard from X for 5m0s, 5 messages behind',
+    ],
     [{}, {mirror: {name: 'X', active: -1, lag: 1}}, 'has never heard from X, 1 message behind'],
     [{}, {mirror: {name: 'X', error: {description: 'no route'}}}, 'cannot copy from X: no route'],
     [{}, {state: {lost: {msgs: [1, 2], bytes: 5}}}, 'has lost 2 messages from its storage'],
   ])('%j %j', (config, rest, warning) => expect(warnings(config, rest)).toEqual([`A ${warning}`]))
 })
 
-const subjects = (count: number) => Array.from({length: count}, (_, i) => ({name: `s.${i}`, messages: i}))
+const subjects = (count: number) =>
+  Array.from({length: count}, (_, i) => ({name: `s.${i}`, messages: i}))
 
 describe('renderSubjects', () => {
   test('fills the columns downward', () => {

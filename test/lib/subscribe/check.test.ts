@@ -1,7 +1,12 @@
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '../../../src/lib/base/errors.ts'
 import {refuseContradictions} from '../../../src/lib/flags/usage.ts'
-import {checkRequest, contradictions, readsStream, type SubscribeFlags} from '../../../src/lib/subscribe/flags.ts'
+import {
+  checkRequest,
+  contradictions,
+  readsStream,
+  type SubscribeFlags,
+} from '../../../src/lib/subscribe/flags.ts'
 
 type Flags = Parameters<typeof checkRequest>[1]
 
@@ -13,7 +18,11 @@ const STARTS: Record<string, SubscribeFlags> = {
   since: {since: 0},
   'start-sequence': {'start-sequence': 1},
 }
-const STREAM: Record<string, SubscribeFlags> = {...STARTS, stream: {stream: 'S'}, direct: {direct: true}}
+const STREAM: Record<string, SubscribeFlags> = {
+  ...STARTS,
+  stream: {stream: 'S'},
+  direct: {direct: true},
+}
 const OTHERS: Record<string, SubscribeFlags> = {
   queue: {queue: 'q'},
   inbox: {inbox: true},

@@ -25,6 +25,7 @@ test('counts messages and bytes by subject, the most first', () => {
   ] as const) {
     report.message(frame(subject, size))
   }
+
   expect(report.result).toEqual({
     subjects: [
       {subject: 'b.é', messages: 2, bytes: 5},

@@ -13,7 +13,10 @@ beforeAll(async () => {
 })
 
 /** Sends a request, with enough time for a busy machine. */
-const ask = async (question: Question, {timeout = 20_000, url}: {timeout?: number; url?: string} = {}) => {
+const ask = async (
+  question: Question,
+  {timeout = 20_000, url}: {timeout?: number; url?: string} = {},
+) => {
   const {nc} = url ? await connectTo(url) : client
   const {answers, ...outcome} = await collectAnswers(new LiveServers(nc, timeout), question)
   return {...outcome, answers, names: answers.map(({server}) => server.name).toSorted()}
@@ -33,7 +36,11 @@ const alsoAnswer = async (kind: string, answers: string[]) => {
 describe('a request to all servers', () => {
   test('ends when servers of all versions have responded', async () => {
     const {names, faults, active} = await ask({kind: 'VARZ'}, {timeout: 100_000})
-    expect({names, faults, active}).toEqual({names: ['N1', 'N2', 'N3', 'N4'], faults: [], active: 4})
+    expect({names, faults, active}).toEqual({
+      names: ['N1', 'N2', 'N3', 'N4'],
+      faults: [],
+      active: 4,
+    })
   })
 
   test.each([
@@ -47,8 +54,14 @@ describe('a request to all servers', () => {
   })
 
   test('does not match a part of a name', async () => {
-    const error = {exitCode: 3, message: 'there is no server with name N', hint: 'the servers are N1, N2, N3, N4'}
-    await expect(ask({kind: 'VARZ', select: {name: 'N'}}, {timeout: 100_000})).rejects.toMatchObject(error)
+    const error = {
+      exitCode: 3,
+      message: 'there is no server with name N',
+      hint: 'the servers are N1, N2, N3, N4',
+    }
+    await expect(
+      ask({kind: 'VARZ', select: {name: 'N'}}, {timeout: 100_000}),
+    ).rejects.toMatchObject(error)
   })
 
   test('stops after the expected number of servers', async () => {
@@ -70,14 +83,23 @@ describe('a request to all servers', () => {
 
   test('reports an error of all servers', async () => {
     const question: Question = {kind: 'CONNZ', options: {filter_subject: 'a'}}
-    await expect(ask(question)).rejects.toThrow('filter by subject only valid with account filtering (500)')
+    await expect(ask(question)).rejects.toThrow(
+      'filter by subject only valid with account filtering (500)',
+    )
   })
 
   test('returns all pages of a long list', async () => {
     for (let i = 0; i < 4; i++) await connectTo(system.servers[0]!.url.replace('://', '://app:p@'))
-    const question: Question = {kind: 'CONNZ', options: {limit: 2, acc: 'APP'}, select: {name: 'N1'}}
+    const question: Question = {
+      kind: 'CONNZ',
+      options: {limit: 2, acc: 'APP'},
+      select: {name: 'N1'},
+    }
+
     const {answers, faults} = await ask(question)
-    const clients = answers.flatMap(({data}) => (data.connections as {cid: number}[]).map(({cid}) => cid))
+    const clients = answers.flatMap(({data}) =>
+      (data.connections as {cid: number}[]).map(({cid}) => cid),
+    )
     expect(answers.length).toBeGreaterThan(1)
     expect(new Set(clients).size).toBe(answers[0]!.data.total)
     expect(clients).toHaveLength(answers[0]!.data.total as number)
@@ -93,11 +115,13 @@ describe('a request to all servers', () => {
       '[]',
       '{"server":7}',
     ]
+
     const [again] = (await ask({kind: 'HEALTHZ', select: {name: 'N1'}})).answers
     const subscription = await alsoAnswer('HEALTHZ', [again!.text, again!.text, ...odd])
     const {names, faults} = await ask({kind: 'HEALTHZ', expect: 5}, {timeout: 4000})
     subscription.unsubscribe()
     expect(names).toEqual(['N1', 'N2', 'N3', 'N4'])
+
     expect(faults).toEqual([
       {server: 'X', problem: 'no', code: 500},
       {problem: 'its answer is not JSON'},
@@ -111,6 +135,7 @@ describe('a request to all servers', () => {
 test('requests from many servers are limited to 50 at a time', async () => {
   const names = Array.from({length: 120}, (_, i) => `M${i}`)
   const answerOf = (name: string, data: object) => JSON.stringify({server: {name, id: name}, data})
+
   // Servers do not respond in this account.
   const {nc} = await connectTo(system.appUrl)
   const waiting: (() => void)[] = []
@@ -120,6 +145,7 @@ test('requests from many servers are limited to 50 at a time', async () => {
       for (const name of names) request.respond(answerOf(name, {active_servers: names.length}))
     },
   })
+
   nc.subscribe('$SYS.REQ.SERVER.*.VARZ', {
     callback: (_, request) => {
       waiting.push(() => request.respond(answerOf(request.subject.split('.')[3]!, {})))
@@ -129,6 +155,7 @@ test('requests from many servers are limited to 50 at a time', async () => {
     },
   })
   await nc.flush()
+
   const {answers, faults} = await ask({kind: 'VARZ'}, {url: system.appUrl})
   expect(answers.map(({server}) => server.name).toSorted()).toEqual(names.toSorted())
   expect(faults).toEqual([])

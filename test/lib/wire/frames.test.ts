@@ -7,7 +7,9 @@ const HEADERS = Buffer.from('NATS/1.0\r\nA: 1\r\n\r\n')
 
 test('a message is a PUB or an HPUB operation', () => {
   expect(frame({subject: 'a', data: DATA}).toString()).toBe('PUB a 4\r\nbody\r\n')
-  expect(frame({subject: 'a', reply: 'r', data: Buffer.alloc(0)}).toString()).toBe('PUB a r 0\r\n\r\n')
+  expect(frame({subject: 'a', reply: 'r', data: Buffer.alloc(0)}).toString()).toBe(
+    'PUB a r 0\r\n\r\n',
+  )
   expect(frame({subject: 'a', reply: 'r', headers: HEADERS, data: DATA}).toString()).toBe(
     'HPUB a r 18 22\r\nNATS/1.0\r\nA: 1\r\n\r\nbody\r\n',
   )
@@ -29,7 +31,9 @@ describe('layout', () => {
         .toString()
         .endsWith(` ${message.reply ?? message.subject}`),
     ).toBe(true)
-    expect(bytes.subarray(at.body).equals(Buffer.concat([message.data, Buffer.from('\r\n')]))).toBe(true)
+    expect(bytes.subarray(at.body).equals(Buffer.concat([message.data, Buffer.from('\r\n')]))).toBe(
+      true,
+    )
     expect(bytes.subarray(at.headers, at.body).toString()).toBe(message.headers?.toString() ?? '')
   })
 })
@@ -52,9 +56,13 @@ describe('digits', () => {
 describe('Frames', () => {
   const message = {subject: 'a.00', data: DATA}
   const {subjectEnd} = layout(message)
-  const vary = (block: Buffer, at: number, index: number) => writeDigits(block, at + subjectEnd, 2, index)
+  const vary = (block: Buffer, at: number, index: number) =>
+    writeDigits(block, at + subjectEnd, 2, index)
   const operations = (from: number, count: number) =>
-    Array.from({length: count}, (_, i) => `PUB a.${String(from + i).padStart(2, '0')} 4\r\nbody\r\n`).join('')
+    Array.from(
+      {length: count},
+      (_, i) => `PUB a.${String(from + i).padStart(2, '0')} 4\r\nbody\r\n`,
+    ).join('')
 
   test('creates any number of different messages in new memory', () => {
     const frames = new Frames(message, vary, 4)

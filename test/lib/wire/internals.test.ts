@@ -14,7 +14,10 @@ beforeAll(async () => {
 })
 
 async function connect() {
-  const nc = await openConnection(resolveSettings({server: server.url, 'inbox-prefix': '_IN'}, {}), {warn: () => {}})
+  const nc = await openConnection(
+    resolveSettings({server: server.url, 'inbox-prefix': '_IN'}, {}),
+    {warn: () => {}},
+  )
   onTestFinished(() => closeConnection(nc))
   return nc
 }
@@ -36,7 +39,9 @@ describe('nats.js has', () => {
     ['options.inboxPrefix', 'string'],
   ])('%s', async (path, type) => {
     const nc = await connect()
-    const value = path.split('.').reduce<unknown>((owner, key) => (owner as {[key: string]: unknown})?.[key], nc)
+    const value = path
+      .split('.')
+      .reduce<unknown>((owner, key) => (owner as {[key: string]: unknown})?.[key], nc)
     expect(typeof value).toBe(type)
   })
 
@@ -48,13 +53,18 @@ describe('nats.js has', () => {
   test('unchanged header blocks', async () => {
     const nc = await connect()
     const subject = nuid.next()
-    const received = new Promise<Msg>((resolve) => nc.subscribe(subject, {callback: (_, msg) => resolve(msg)}))
+    const received = new Promise<Msg>((resolve) =>
+      nc.subscribe(subject, {callback: (_, msg) => resolve(msg)}),
+    )
     const {headers} = await import('@nats-io/nats-core')
     const list = headers()
     list.append('A', '1')
     nc.publish(subject, 'x', {headers: list})
+
     const msg = (await received) as unknown as {_msg: {hdr: number}; _rdata: Uint8Array}
-    expect(Buffer.from(msg._rdata.subarray(0, msg._msg.hdr)).toString()).toMatch(/^NATS\/1\.0\r\nA: ?1\r\n\r\n$/)
+    expect(Buffer.from(msg._rdata.subarray(0, msg._msg.hdr)).toString()).toMatch(
+      /^NATS\/1\.0\r\nA: ?1\r\n\r\n$/,
+    )
   })
 
   test('a connectError for failed logins', async () => {
@@ -68,5 +78,7 @@ test('throws errors of message handlers, which nats.js 3.5 only prints', async (
   const callback = () => {
     throw new TypeError('of our own')
   }
-  expect(() => protocol.guardedCallback({callback} as never, null, {} as never)).toThrow('of our own')
+  expect(() => protocol.guardedCallback({callback} as never, null, {} as never)).toThrow(
+    'of our own',
+  )
 })

@@ -7,17 +7,20 @@ import {until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
 test('disconnects from a stuck server although the system still accepts writes, and connects to another', async () => {
-  const [stuck, other] = [await startServer(), await startServer()]
+  const stuck = await startServer()
+  const other = await startServer()
   const warnings: string[] = []
   const settings = resolveSettings({server: stuck.url, timeout: '1s'}, {})
   const nc = await openConnection(settings, {warn: (text) => warnings.push(text)})
   const {servers} = getProtocolHandler(nc)
   servers.addServer(other.url.replace('nats://', ''))
   await stuck.freeze()
+
   const busy = setInterval(() => {
     nc.publish('a', 'b')
     nc.flush().catch(() => {})
   }, 10)
+
   onTestFinished(async () => {
     clearInterval(busy)
     stuck.thaw()
@@ -28,6 +31,7 @@ test('disconnects from a stuck server although the system still accepts writes, 
     '>>> Disconnected due to: the server does not answer pings, will attempt reconnect',
     expect.stringMatching(`^>>> Reconnected to ${other.url} after `),
   ])
+
   // The number of failed attempts to connect to each server.
   expect(servers.getServers().map(({reconnects}) => reconnects)).toEqual([0, 0])
 })
@@ -35,11 +39,14 @@ test('disconnects from a stuck server although the system still accepts writes, 
 test('keeps the connection while this program does not read', async () => {
   const server = await startServer()
   const warnings: string[] = []
-  const nc = await openConnection(resolveSettings({server: server.url}, {}), {warn: (text) => warnings.push(text)})
+  const nc = await openConnection(resolveSettings({server: server.url}, {}), {
+    warn: (text) => warnings.push(text),
+  })
   onTestFinished(() => closeConnection(nc))
   vi.useFakeTimers({toFake: ['performance', 'setInterval', 'clearInterval']})
   onTestFinished(() => void vi.useRealTimers())
   pauseReading(nc)
+
   const answered = nc.flush()
   vi.advanceTimersByTime(3_600_000)
   resumeReading(nc)

@@ -19,7 +19,13 @@ interface Received {
   body: string
 }
 
-const receivedOf = (sid: number, subject: string, reply: string, headers: Uint8Array, body: Uint8Array): Received => ({
+const receivedOf = (
+  sid: number,
+  subject: string,
+  reply: string,
+  headers: Uint8Array,
+  body: Uint8Array,
+): Received => ({
   sid,
   subject,
   reply,
@@ -27,16 +33,22 @@ const receivedOf = (sid: number, subject: string, reply: string, headers: Uint8A
   body: Buffer.from(body).toString('latin1'),
 })
 
-const fromFrame = (frame: Frame) => receivedOf(frame.sid, frame.subject, frame.reply, frame.headers, frame.body)
+const fromFrame = (frame: Frame) =>
+  receivedOf(frame.sid, frame.subject, frame.reply, frame.headers, frame.body)
 
-/** The operations that the parser of nats.js finds: messages of the `wanted` subscriptions, and all others. */
+/**
+ * The operations that the parser of nats.js finds: messages of the `wanted` subscriptions, and all
+ * others.
+ */
 function reference(chunks: Buffer[], wanted: Set<number>) {
   const messages: Received[] = []
   const others: string[] = []
   const parser = new Parser({push: (event: ParserEvent) => sort(event)})
+
   const sort = (event: ParserEvent) => {
     const {msg} = event
     if (!msg) return others.push(describeEvent(event))
+
     const data = event.data!
     const size = Math.max(msg.hdr, 0)
     const received = receivedOf(
@@ -49,6 +61,7 @@ function reference(chunks: Buffer[], wanted: Set<number>) {
     if (wanted.has(msg.sid)) return messages.push(received)
     return others.push(JSON.stringify(received))
   }
+
   for (const chunk of chunks) parser.parse(chunk)
   return {messages, others}
 }
@@ -62,6 +75,7 @@ function scanned(chunks: Buffer[], wanted: Set<number>) {
     push(event: ParserEvent) {
       const {msg} = event
       if (!msg) return others.push(describeEvent(event))
+
       const size = Math.max(msg.hdr, 0)
       const data = event.data!
       return others.push(
@@ -77,6 +91,7 @@ function scanned(chunks: Buffer[], wanted: Set<number>) {
       )
     },
   })
+
   const scanner = new Scanner(next, wanted, (frame) => messages.push(fromFrame(frame)))
   for (const chunk of chunks) scanner.parse(chunk)
   return {messages, others}
@@ -94,21 +109,44 @@ const BODIES = [
   'é✓',
   'HMSG a 1 12 12\r\nNATS/1.0\r\n\r\n\r\n',
 ]
-const SUBJECTS = ['a', 'foo.bar', 'é.✓', 'M', 'a-very.long.subject'.repeat(12), '$JS.API.x', '_INBOX.abc.1']
+const SUBJECTS = [
+  'a',
+  'foo.bar',
+  'é.✓',
+  'M',
+  'a-very.long.subject'.repeat(12),
+  '$JS.API.x',
+  '_INBOX.abc.1',
+]
 
 function operation(next: (below: number) => number): Buffer {
   const kind = next(10)
-  if (kind === 0)
-    return Buffer.from(['PING\r\n', 'PONG\r\n', '+OK\r\n', '-ERR \'Permissions Violation for "x"\'\r\n'][next(4)]!)
-  if (kind === 1) return Buffer.from(`INFO {"server_id":"${'M'.repeat(next(60))}","headers":true}\r\n`)
+  if (kind === 0) {
+    return Buffer.from(
+      ['PING\r\n', 'PONG\r\n', '+OK\r\n', '-ERR \'Permissions Violation for "x"\'\r\n'][next(4)]!,
+    )
+  }
+  if (kind === 1) {
+    return Buffer.from(`INFO {"server_id":"${'M'.repeat(next(60))}","headers":true}\r\n`)
+  }
+
   const subject = SUBJECTS[next(SUBJECTS.length)]!
   const reply = next(2) ? ` ${SUBJECTS[next(SUBJECTS.length)]!}` : ''
   const sid = 1 + next(4)
   const binary = Buffer.from(Array.from({length: next(300)}, () => next(256)))
   const body = next(3) ? Buffer.from(BODIES[next(BODIES.length)]!) : binary
   const space = next(8) ? ' ' : [' \t', '  ', '\t'][next(3)]!
-  if (next(2)) return Buffer.concat([line('MSG', `${subject}${space}${sid}${reply}${space}${body.length}`), body, CRLF])
-  const headers = Buffer.from(`NATS/1.0${next(2) ? '' : ' 503'}\r\n${'K: v\r\n'.repeat(next(4))}\r\n`)
+  if (next(2)) {
+    return Buffer.concat([
+      line('MSG', `${subject}${space}${sid}${reply}${space}${body.length}`),
+      body,
+      CRLF,
+    ])
+  }
+
+  const headers = Buffer.from(
+    `NATS/1.0${next(2) ? '' : ' 503'}\r\n${'K: v\r\n'.repeat(next(4))}\r\n`,
+  )
   const sizes = `${headers.length}${space}${headers.length + body.length}`
   return Buffer.concat([line('HMSG', `${subject} ${sid}${reply} ${sizes}`), headers, body, CRLF])
 }
@@ -154,6 +192,7 @@ test('copies a large message once, not once for each chunk', () => {
   const reserved = vi.spyOn(Buffer, 'allocUnsafeSlow')
   const joined = vi.spyOn(Buffer, 'concat')
   onTestFinished(() => void vi.restoreAllMocks())
+
   const {messages} = scanned(
     cut(stream, () => 1023, 1024),
     new Set([1]),

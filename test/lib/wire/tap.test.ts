@@ -11,7 +11,8 @@ let server: TestServer
 
 beforeAll(async () => {
   server = await startServer({
-    config: 'authorization { users: [{user: u, password: p, permissions: {subscribe: {deny: "secret"}}}] }',
+    config:
+      'authorization { users: [{user: u, password: p, permissions: {subscribe: {deny: "secret"}}}] }',
   })
 })
 
@@ -29,9 +30,11 @@ test('sends framed operations and receives them as offsets into the chunk', asyn
   const subject = nuid.next()
   const received: object[] = []
   tapSubscription(nc, subject, {
-    message: ({reply, headers, body}) => received.push({reply, headers: `${headers}`, body: `${body}`}),
+    message: ({reply, headers, body}) =>
+      received.push({reply, headers: `${headers}`, body: `${body}`}),
     error: (error) => received.push({error}),
   })
+
   const operations = [
     frame({subject, data: Buffer.from('one')}),
     frame({subject, reply: 're.ply', headers: HEADERS, data: Buffer.from('two\r\nlines')}),
@@ -39,6 +42,7 @@ test('sends framed operations and receives them as offsets into the chunk', asyn
   ]
   sendOperations(nc, Buffer.concat(operations))
   await nc.flush()
+
   expect(received).toEqual([
     {reply: '', headers: '', body: 'one'},
     {reply: 're.ply', headers: `${HEADERS}`, body: 'two\r\nlines'},

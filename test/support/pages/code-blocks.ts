@@ -6,23 +6,32 @@ export const readCodeBlocks = (page: string): string[][] =>
   [...page.matchAll(/```bash\n([\s\S]*?)```/g)].map(([, text]) => text!.trimEnd().split('\n'))
 
 /**
- * Types command lines into a shell like a reader: each one after the previous has ended or, in the background, has
- * printed something. All must succeed, which for a dry run is exit code 10.
+ * Types command lines into a shell like a reader: each one after the previous has ended or, in the
+ * background, has printed something. All must succeed, which for a dry run is exit code 10.
  */
-export async function typeInto(lines: string[], options: Options = {}, program: Nats = nats): Promise<string> {
-  const shell = program.startShell('while read -r -d "" line; do eval "$line" < /dev/null; echo "exit code $?"; done', {
-    ...options,
-    stdin: '',
-  })
+export async function typeInto(
+  lines: string[],
+  options: Options = {},
+  program: Nats = nats,
+): Promise<string> {
+  const shell = program.startShell(
+    'while read -r -d "" line; do eval "$line" < /dev/null; echo "exit code $?"; done',
+    {
+      ...options,
+      stdin: '',
+    },
+  )
+
   const output = () => shell.stdout() + shell.stderr()
   for (const [i, line] of lines.entries()) {
     const before = output().length
     shell.write(`${line}\0`)
     const codes = () => shell.stdout().match(/(?<=^|[^\n])exit code \d+$|^exit code \d+$/gm) ?? []
     await expect.poll(() => codes().length, {message: line, timeout: 120_000}).toBe(i + 1)
+
     const code = `exit code ${line.includes('--dry-run') ? 10 : 0}`
     expect({line, code: codes()[i], output: output().slice(before)}).toMatchObject({code})
-    if (line.endsWith('&'))
+    if (line.endsWith('&')) {
       await expect
         .poll(
           () =>
@@ -32,7 +41,9 @@ export async function typeInto(lines: string[], options: Options = {}, program: 
           {message: line},
         )
         .not.toBe('')
+    }
   }
+
   shell.end()
   await shell.done
   return output()

@@ -8,7 +8,10 @@ const PARTS = /(?:\\.|'[^']*'|"(?:\\.|[^"\\])*"|[^\s\\'"|;&<>()]|[ \t])+/g
 /** Matches the number that is left at the end of a part by a redirection such as `2>`. */
 const REDIRECTION = /\s\d$/
 
-/** The words after each `nats` in a line of shell: several for a pipe, and for `nats server exec -- nats …`. */
+/**
+ * The words after each `nats` in a line of shell: several for a pipe, and for
+ * `nats server exec -- nats …`.
+ */
 export function findInvocations(line: string): string[][] {
   const found: string[][] = []
   for (const [part] of line.matchAll(PARTS)) {
@@ -20,10 +23,11 @@ export function findInvocations(line: string): string[][] {
 }
 
 /**
- * Checks, without running a command line, that its command, flags and values of flags exist, and that it does not have
- * too many arguments.
+ * Checks, without running a command line, that its command, flags and values of flags exist, and
+ * that it does not have too many arguments.
  *
- * @returns the first error, if any. Missing arguments are allowed, because texts mention commands without them.
+ * @returns the first error, if any. Missing arguments are allowed, because texts mention commands
+ *   without them.
  */
 export function findFault(words: string[]): string | undefined {
   let request: ReturnType<typeof interpret>
@@ -32,10 +36,13 @@ export function findFault(words: string[]): string | undefined {
   } catch (error) {
     return (error as Error).message
   }
+
   if (request.kind === 'plugin') return request.unknown.message
   if (request.kind !== 'run') return undefined
+
   const {id, argv} = request
   const command = commands.find((other) => other.id === id)!
+
   const flags = {...globalFlags, ...command.flags}
   const table = flagTable(flags as Parameters<typeof flagTable>[0])
   let count = 0
@@ -45,15 +52,23 @@ export function findFault(words: string[]): string | undefined {
       count++
       continue
     }
+
     const {written, attached} = flagWord(word)
     const flag = table.get(written)
     if (!flag) return `${id} has no flag ${written}`
     if (flag.type !== 'option') continue
+
     const value = attached ? word.slice(written.length).replace(/^=/, '') : argv[++i]
     const {options} = flags[flag.name]!
-    if (value !== undefined && options && !options.includes(value)) return `${written} has no value ${value}`
+    if (value !== undefined && options && !options.includes(value)) {
+      return `${written} has no value ${value}`
+    }
   }
+
   const args = Object.values(command.args)
-  if (count > args.length && !args.some(({multiple}) => multiple)) return `${id} has ${args.length} arguments`
+  if (count > args.length && !args.some(({multiple}) => multiple)) {
+    return `${id} has ${args.length} arguments`
+  }
+
   return undefined
 }

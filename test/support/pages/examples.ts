@@ -3,7 +3,12 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {cacheFolder} from '../../../src/lib/local-server/find.ts'
 import {createAuthFixture} from '../fixtures/auth-examples.ts'
-import {createExampleData, createFileContent, EXAMPLE_DATA, writeExampleFiles} from '../fixtures/examples.ts'
+import {
+  createExampleData,
+  createFileContent,
+  EXAMPLE_DATA,
+  writeExampleFiles,
+} from '../fixtures/examples.ts'
 import {atEnd, temporaryFolder} from '../lifetime.ts'
 import {commands, listExamples} from '../program/build.ts'
 import {nats, type Result, type Running, SIMPLE} from '../run/cli.ts'
@@ -13,10 +18,14 @@ import {packRelease, serveRelease} from '../servers/releases.ts'
 import {accountsConfig, createAccountPicker, startCluster, startServer} from '../servers/server.ts'
 import {SYSTEM, startSystem} from '../servers/system.ts'
 
-// Runs every example of every --help, in a HOME with the files and contexts it mentions and an account with traffic.
-// Only the names of hosts are changed, so that none is looked up. The files in test/examples share the work.
+// Runs every example of every --help, in a HOME with the files and contexts it mentions and an
+// account with traffic. Only the names of hosts are changed, so that none is looked up. The files
+// in test/examples share the work.
 
-/** Commands that run until interrupted. They are interrupted after printing something or receiving a message. */
+/**
+ * Commands that run until interrupted. They are interrupted after printing something or receiving a
+ * message.
+ */
 const ENDLESS =
   /nats (sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
 /** These need operators, accounts and users. */
@@ -44,7 +53,10 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
   [/server \w+-check/, /are out of sync/],
 ]
 
-/** Examples not to run in `nats shell`: it starts a new process for them, too, or they need files of other commands. */
+/**
+ * Examples not to run in `nats shell`: it starts a new process for them, too, or they need files of
+ * other commands.
+ */
 const ALONE = /nats bench|server (install|run|exec|generate)|restore|incident\.zip|^[^n]|nats shell/
 
 /** Creates backups of the stream and the account to restore. */
@@ -54,7 +66,9 @@ const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup 
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
 
-const all = commands.flatMap(listExamples).map((example) => example.replace(/example\.(com|net)/g, UNKNOWN_HOST))
+const all = commands
+  .flatMap(listExamples)
+  .map((example) => example.replace(/example\.(com|net)/g, UNKNOWN_HOST))
 
 export async function testClusteredExamples(): Promise<void> {
   const examples = all.filter((example) => CLUSTERED.test(example))
@@ -63,18 +77,24 @@ export async function testClusteredExamples(): Promise<void> {
 }
 
 /** Whether an example can run in `nats shell`. */
-const isForShell = (example: string) => ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE].some((other) => other.test(example))
+const isForShell = (example: string) =>
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE].some((other) => other.test(example))
 
 /**
- * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax run in `nats shell`
- * only, like the commands of all other tests (process-pool.ts).
+ * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
+ * run in `nats shell` only, like the commands of all other tests (process-pool.ts).
  */
 export async function testPartOfExamples(part: number, parts: number): Promise<void> {
   const examples = all
     .filter((example) => !CLUSTERED.test(example) && !SYSTEM.test(example) && !AUTH.test(example))
     .filter((example) => !isForShell(example) || !SIMPLE.test(example))
     .filter((_, i) => i % parts === part)
-  const {url, httpUrl} = await startServer({jetstream: true, http: true, config: accountsConfig(examples.length)})
+
+  const {url, httpUrl} = await startServer({
+    jetstream: true,
+    http: true,
+    config: accountsConfig(examples.length),
+  })
   testExamples(examples, {url, httpUrl, replicas: 1})
 }
 
@@ -88,10 +108,15 @@ export async function testSystemExamples(): Promise<void> {
 /** Tests the examples of `nats auth` with a server in operator mode. */
 export async function testAuthExamples(): Promise<void> {
   const {home, server} = await createAuthFixture()
-  test.each(all.filter((example) => AUTH.test(example)))('%s', (example) => run(example, {url: server.url, like: home}))
+  test.each(all.filter((example) => AUTH.test(example)))('%s', (example) =>
+    run(example, {url: server.url, like: home}),
+  )
 }
 
-/** Lines that `nats shell` adds to the errors of commands, and the line that marks the end of an example. */
+/**
+ * Lines that `nats shell` adds to the errors of commands, and the line that marks the end of an
+ * example.
+ */
 const NOTICES = /^.*(ended with exit code|end of|context "local" was changed).*\n/gm
 
 /** Runs examples in one session of `nats shell`. */
@@ -100,6 +125,7 @@ export async function testExamplesInShell(): Promise<void> {
   const server = await startServer({jetstream: true, config: accountsConfig(examples.length)})
   const account = createAccountPicker(server)
   const home = temporaryFolder()
+
   // The time is limited for each example, not for all of them.
   const options = {home, cwd: home, stdin: '', env: environment(home), timeout: 2 ** 31 - 1}
   const shell = nats.start('shell --keep-going', options)
@@ -116,6 +142,7 @@ export async function testExamplesInShell(): Promise<void> {
       shell.write(`use local\n${example}\n!echo "${end}" >&2\n`)
       await shell.waitFor('stderr', (text) => text.includes(end, before))
       await stop()
+
       const stderr = shell.stderr().slice(before)
       const code = Number(/ended with exit code (\d+)/.exec(stderr)?.[1] ?? 0)
       check(example, code, code === 0 ? stderr : stderr.replace(NOTICES, ''))
@@ -124,11 +151,17 @@ export async function testExamplesInShell(): Promise<void> {
   )
 }
 
-function testExamples(examples: string[], server: {url: string; httpUrl?: string; replicas: number}): void {
+function testExamples(
+  examples: string[],
+  server: {url: string; httpUrl?: string; replicas: number},
+): void {
   const account = createAccountPicker(server)
   test.each(examples)('%s', async (example) => {
     const {url, name} = account()
-    const stop = await createExampleData(url, {...createFileContent(example), replicas: server.replicas})
+    const stop = await createExampleData(url, {
+      ...createFileContent(example),
+      replicas: server.replicas,
+    })
     await run(example, {url, isDone: () => hasReceived(server.httpUrl!, name)})
     await stop()
   })
@@ -153,14 +186,24 @@ async function run(
   const home = temporaryFolder()
   if (like) cpSync(like, home, {recursive: true})
   else writeExampleFiles(home, url)
+
   const env = {
     ...environment(home),
-    // Serve a release locally. Otherwise, this could install Debian's package, which the example with --suite tests.
-    ...(/server install$/.test(example) && {NATS_SERVER_RELEASES: (await serveRelease(await packRelease())).url}),
+    // Serve a release locally. Otherwise, this could install Debian's package, which the example
+    // with --suite tests.
+    ...(/server install$/.test(example) && {
+      NATS_SERVER_RELEASES: (await serveRelease(await packRelease())).url,
+    }),
   }
-  if (example.includes('restore')) await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
-  if (/ incident\.zip/.test(example) && !example.includes('gather'))
+
+  if (example.includes('restore')) {
+    await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
+  }
+
+  if (/ incident\.zip/.test(example) && !example.includes('gather')) {
     await nats.shell(ARCHIVE, {home, cwd: home, env: {...env, NATS_URL: url}})
+  }
+
   const {code, signal, stderr} = ENDLESS.test(example)
     ? await interrupted(nats.startShell(example, {home, cwd: home, env}), example, isDone)
     : await nats.shell(example, {home, cwd: home, env})
@@ -176,7 +219,11 @@ function check(example: string, code: number | null, stderr: string): void {
 }
 
 /** Interrupts a running example when it has done its work. */
-async function interrupted(running: Running, example: string, isDone?: () => Promise<boolean>): Promise<Result> {
+async function interrupted(
+  running: Running,
+  example: string,
+  isDone?: () => Promise<boolean>,
+): Promise<Result> {
   await until(async () => hasShown(running, example) || (await isDone?.()) === true)
   running.kill('SIGINT')
   // After an interrupt, a shell may continue with the next command.
@@ -193,6 +240,10 @@ function hasShown(running: Running, example: string): boolean {
 /** Whether a client of this account, other than the background one, has received a message. */
 async function hasReceived(httpUrl: string, account: string): Promise<boolean> {
   const response = await fetch(`${httpUrl}/connz?acc=${account}`)
-  const {connections = []} = (await response.json()) as {connections?: {out_msgs: number; name?: string}[]}
-  return connections.some((connection) => connection.name !== EXAMPLE_DATA && connection.out_msgs > 0)
+  const {connections = []} = (await response.json()) as {
+    connections?: {out_msgs: number; name?: string}[]
+  }
+  return connections.some(
+    (connection) => connection.name !== EXAMPLE_DATA && connection.out_msgs > 0,
+  )
 }

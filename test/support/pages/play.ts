@@ -9,12 +9,14 @@ import {startSystem} from '../servers/system.ts'
 import {formatOutput, likeExpected, readSteps, type Step, writeSteps} from './transcript.ts'
 
 /**
- * Where commands run. `account` is the default: each test has its own account on a server with JetStream. All tests of
- * a file with another server share it.
+ * Where commands run. `account` is the default: each test has its own account on a server with
+ * JetStream. All tests of a file with another server share it.
  */
 const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, string>>} = {
   async account(tests) {
-    const account = createAccountPicker(await startServer({jetstream: true, config: accountsConfig(tests)}))
+    const account = createAccountPicker(
+      await startServer({jetstream: true, config: accountsConfig(tests)}),
+    )
     return () => ({NATS_URL: account().url})
   },
   async cluster(tests) {
@@ -32,14 +34,17 @@ const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, 
 }
 
 /**
- * Runs the commands of a session in test/sessions. Each heading is a test, with its own HOME and folder. Commands
- * before the first heading prepare each test. With --update, writes the actual output into the file.
+ * Runs the commands of a session in test/sessions. Each heading is a test, with its own HOME and
+ * folder. Commands before the first heading prepare each test. With --update, writes the actual
+ * output into the file.
  */
 export async function play(file: string): Promise<void> {
   const [introduction, ...sections] = readFileSync(file, 'utf8').split(/^(?=## )/m)
   const name = /^Server: (\w+)$/m.exec(introduction!)?.[1] ?? 'account'
   const environment = await SERVERS[name]!(sections.length)
-  const preparation = readSteps(introduction!.split('\n')).filter((part) => typeof part !== 'string')
+  const preparation = readSteps(introduction!.split('\n')).filter(
+    (part) => typeof part !== 'string',
+  )
 
   for (const [i, section] of sections.entries()) {
     const [heading, ...lines] = section.split('\n')
@@ -61,22 +66,28 @@ export async function play(file: string): Promise<void> {
       else expect(writeSteps(actual).join('\n')).toBe(writeSteps(expected).join('\n'))
     })
   }
+
   afterAll(() => {
     if (inject('update')) writeFileSync(file, [introduction, ...sections].join(''))
   })
 }
 
 /**
- * Runs commands in order. One that ends with `&` continues in the background; `wait` returns its result when it has
- * ended.
+ * Runs commands in order. One that ends with `&` continues in the background; `wait` returns its
+ * result when it has ended.
  */
 function shellWith(options: Options): (command: string) => Promise<Result> {
   const jobs: Running[] = []
   return async (command) => {
     if (command === 'wait') return jobs.shift()!.done
     if (!command.endsWith(' &')) return nats.shell(command, options)
+
     const line = command.slice(0, -2)
-    jobs.push(SIMPLE.test(line) ? nats.start(line.replace(/^nats /, ''), options) : nats.startShell(line, options))
+    jobs.push(
+      SIMPLE.test(line)
+        ? nats.start(line.replace(/^nats /, ''), options)
+        : nats.startShell(line, options),
+    )
     await untilSubscribed(options.env!.NATS_URL!, jobs)
     return {stdout: '', stderr: '', code: 0, signal: null, raw: Buffer.alloc(0)}
   }
@@ -87,7 +98,9 @@ async function untilSubscribed(url: string, jobs: Running[]): Promise<void> {
   const {nc} = await connectTo(url)
   await until(async () => {
     const {data} = (await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ')).json<Connections>()
-    const others = data.connections.filter(({cid, subscriptions}) => cid !== nc.info!.client_id && subscriptions > 0)
+    const others = data.connections.filter(
+      ({cid, subscriptions}) => cid !== nc.info!.client_id && subscriptions > 0,
+    )
     return others.length >= jobs.filter((job) => !job.hasEnded).length
   })
   await nc.close()

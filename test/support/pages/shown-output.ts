@@ -12,7 +12,10 @@ export const readExamples = (page: string): Example[] =>
     shown: shown?.split('\n') ?? [],
   }))
 
-/** Returns the shown lines that the output lacks. Their order does not count, because stdout and stderr can race. */
+/**
+ * Returns the shown lines that the output lacks. Their order does not count, because stdout and
+ * stderr can race.
+ */
 export function findMissingLines(shown: string[], output: string): string[] {
   const normalize = (line: string) => line.replace(TIME, '<time>').trimEnd()
   const printed = new Set(output.split(/[\r\n]/).map(normalize))

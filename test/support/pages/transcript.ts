@@ -15,7 +15,10 @@ export type Step = {
 const INDENT = '    '
 const NO_NEWLINE = ' (no newline)'
 
-/** Values that differ from run to run. `<time>` and so on stand for them; `...` stands for any number of lines. */
+/**
+ * Values that differ from run to run. `<time>` and so on stand for them; `...` stands for any
+ * number of lines.
+ */
 const VARIABLES: [name: string, pattern: RegExp][] = [
   [
     'time',
@@ -33,8 +36,13 @@ const WRITTEN: [name: string, pattern: RegExp][] = [
   ['text', /.*/],
 ]
 
-/** Patterns by placeholder. They include the spaces around a value, because tables pad values to equal width. */
-const PATTERNS = new Map([...VARIABLES, ...WRITTEN].map(([name, {source}]) => [`<${name}>`, ` *(?:${source}) *`]))
+/**
+ * Patterns by placeholder. They include the spaces around a value, because tables pad values to
+ * equal width.
+ */
+const PATTERNS = new Map(
+  [...VARIABLES, ...WRITTEN].map(([name, {source}]) => [`<${name}>`, ` *(?:${source}) *`]),
+)
 
 /** Splits the text between two headings into commands and everything else, which stays as it is. */
 export function readSteps(lines: string[]): (Step | string)[] {
@@ -48,9 +56,13 @@ export function readSteps(lines: string[]): (Step | string)[] {
     } else if (!step || !(line === '' || line.startsWith(INDENT))) {
       step = undefined
       parts.push(line)
-    } else if (text.startsWith('> ') && step.output.length === 0) step.command += `\n${text.slice(2)}`
-    else step.output.push(text)
+    } else if (text.startsWith('> ') && step.output.length === 0) {
+      step.command += `\n${text.slice(2)}`
+    } else {
+      step.output.push(text)
+    }
   }
+
   return parts
 }
 
@@ -65,7 +77,15 @@ export const writeSteps = (parts: (Step | string)[]): string[] =>
   )
 
 /** The lines for the result of a command. */
-export function formatOutput({stdout, stderr, code}: {stdout: string; stderr: string; code: number | null}): string[] {
+export function formatOutput({
+  stdout,
+  stderr,
+  code,
+}: {
+  stdout: string
+  stderr: string
+  code: number | null
+}): string[] {
   const errors = linesOf(stderr).map((line) => `2> ${line}`.trimEnd())
   return [...linesOf(stdout), ...errors, ...(code === 0 ? [] : [`[${code}]`])]
 }
@@ -76,12 +96,14 @@ function linesOf(text: string): string[] {
 }
 
 /**
- * Returns the expected output if it matches. Otherwise, returns the actual one, with those expected lines that match,
- * so that the difference is small. Blank lines at the end only separate commands.
+ * Returns the expected output if it matches. Otherwise, returns the actual one, with those expected
+ * lines that match, so that the difference is small. Blank lines at the end only separate commands.
  */
 export function likeExpected(expected: string[], actual: string[]): string[] {
-  const [wanted, given] = [trimEnd(expected), trimEnd(actual)]
+  const wanted = trimEnd(expected)
+  const given = trimEnd(actual)
   if (matchesAll(wanted, given)) return expected
+
   let next = 0
   const lines = given.map((line) => {
     const found = wanted.findIndex((one, i) => i >= next && matches(one, line))

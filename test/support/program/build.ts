@@ -24,7 +24,10 @@ export type Command = {
   aliases: string[]
   summary: string
   examples: string[]
-  args: Record<string, {required?: boolean; multiple?: boolean; description?: string; options?: string[]}>
+  args: Record<
+    string,
+    {required?: boolean; multiple?: boolean; description?: string; options?: string[]}
+  >
   /** Without the global flags. */
   flags: Record<string, Flag>
   contradictions?: Record<string, string[]>[]
@@ -37,7 +40,9 @@ const read = (name: string) => JSON.parse(readBuildFile(name))
 
 export const index: Index = read('index.json')
 export const globalFlags: Record<string, Flag> = read('help/global-flags.json')
-export const commands: Command[] = idsBelow(index.root).map((id) => read(`help/${id.replaceAll(':', '/')}.json`))
+export const commands: Command[] = idsBelow(index.root).map((id) =>
+  read(`help/${id.replaceAll(':', '/')}.json`),
+)
 
 /** The commands in `nats --help`. */
 export const listedCommands = commands.filter(({id}) => {

@@ -24,9 +24,14 @@ export type CommandClass = {
 
 const require = createRequire(import.meta.url)
 
-/** All command classes by their typed name: `stream cluster balance`. The build loads much faster than the sources. */
+/**
+ * All command classes by their typed name: `stream cluster balance`. The build loads much faster
+ * than the sources.
+ */
 export const commandClasses: [typed: string, Class: CommandClass][] = commands.map((command) => {
-  const {default: Class} = require(join(BUILD, 'commands', `${command.id.replaceAll(':', '/')}.cjs`))
+  const {default: Class} = require(
+    join(BUILD, 'commands', `${command.id.replaceAll(':', '/')}.cjs`),
+  )
   Class.id = command.id
   return [typed(command), Class]
 })
@@ -43,10 +48,13 @@ export const commandWith = (Class: CommandClass, argv: string[]): Command =>
   Object.assign(Object.create(Class.prototype), {argv, config, globals: {}})
 
 /** Parses a command line without running the command. */
-export const parseWith = (Class: CommandClass, argv: string[]): Promise<Parsed> => commandWith(Class, argv).parse(Class)
+export const parseWith = (Class: CommandClass, argv: string[]): Promise<Parsed> =>
+  commandWith(Class, argv).parse(Class)
 
 /** All required flags and arguments, with values that are valid as text, number and duration. */
 export const requiredArgs = ({args = {}, flags = {}}: CommandClass, except?: string): string[] => [
-  ...Object.entries(flags).flatMap(([name, {required}]) => (required && name !== except ? [`--${name}`, '0'] : [])),
+  ...Object.entries(flags).flatMap(([name, {required}]) =>
+    required && name !== except ? [`--${name}`, '0'] : [],
+  ),
   ...Object.values(args).flatMap(({required}) => (required ? ['1'] : [])),
 ]

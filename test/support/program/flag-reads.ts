@@ -9,7 +9,15 @@ import {ROOT} from './build.ts'
 
 const DECODING = ['decode', 'schema', 'import-path', 'emit-defaults']
 const GROUPS = ['pinned-groups', 'overflow-groups', 'prioritized-groups']
-const JETSTREAM_LIMITS = ['disk', 'memory', 'streams', 'consumers', 'max-pending', 'disk-stream', 'memory-stream']
+const JETSTREAM_LIMITS = [
+  'disk',
+  'memory',
+  'streams',
+  'consumers',
+  'max-pending',
+  'disk-stream',
+  'memory-stream',
+]
 const ACCOUNT = [...JETSTREAM_LIMITS, 'stream-size-required'].map((name) => `js-${name}`)
 /** Flags that commands read in a loop over a list of names, which `namesRead` does not find. */
 const LISTED: {[command: string]: string[]} = {
@@ -33,14 +41,18 @@ async function bundles(): Promise<Map<string, string>> {
     format: 'esm',
     packages: 'external',
     // Leave out the code that most commands share. It reads no flags of single commands.
-    external: ['command.ts', 'connection/*', 'output/*', 'wire/*'].map((path) => join(ROOT, 'src', 'lib', path)),
+    external: ['command.ts', 'connection/*', 'output/*', 'wire/*'].map((path) =>
+      join(ROOT, 'src', 'lib', path),
+    ),
     write: false,
     entryPoints: [join(folder, '**/*.ts')],
     outbase: folder,
     outdir: '/',
     define: {VERSION: '""'},
   })
-  return new Map(outputFiles.map(({path, text}) => [path.slice(1, -'.js'.length).replaceAll('/', ':'), text]))
+  return new Map(
+    outputFiles.map(({path, text}) => [path.slice(1, -'.js'.length).replaceAll('/', ':'), text]),
+  )
 }
 
 /** The flags named by the fields of a configuration. */
@@ -53,14 +65,24 @@ const flagsOf = (fields: Fields): string[] =>
 /** The names of properties that are read from flags and options, also through destructuring. */
 function namesRead(code: string): Set<string> {
   const names = new Set<string>()
-  for (const [, plain, quoted] of code.matchAll(/\b(?:flags|options)\d*\??\.?(?:(?<=\.)(\w+)|\["([\w-]+)"\])/g))
+  for (const [, plain, quoted] of code.matchAll(
+    /\b(?:flags|options)\d*\??\.?(?:(?<=\.)(\w+)|\["([\w-]+)"\])/g,
+  )) {
     names.add((plain ?? quoted)!)
-  for (const [, warn, critical] of code.matchAll(/\blimitsOf\d*\(options\d*, "([\w-]+)", "([\w-]+)"/g))
+  }
+
+  for (const [, warn, critical] of code.matchAll(
+    /\blimitsOf\d*\(options\d*, "([\w-]+)", "([\w-]+)"/g,
+  )) {
     names.add(warn!).add(critical!)
+  }
+
   for (const [, pattern] of code.matchAll(
     /\{((?:[^{}]|\{[^{}]*\})*)\}(?= = (?:flags|options|range)\d*\b|\)? =>|(?:, [^()]*)?\) \{)/g,
-  ))
+  )) {
     for (const [, name] of pattern!.matchAll(/(?:^|,)\s*"?([\w-]+)/g)) names.add(name!)
+  }
+
   return names
 }
 

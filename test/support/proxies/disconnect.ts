@@ -8,8 +8,8 @@ export type DisconnectingProxy = {
 }
 
 /**
- * Starts a proxy that closes a connection after `bytes` from the server, or with `up` from the client. After `times`
- * closed connections, it forwards all data.
+ * Starts a proxy that closes a connection after `bytes` from the server, or with `up` from the
+ * client. After `times` closed connections, it forwards all data.
  */
 export async function startDisconnectingProxy(
   server: {port: number},
@@ -31,6 +31,7 @@ export async function startDisconnectingProxy(
       client.destroy()
     })
   })
+
   return {
     url,
     cuts: () => cuts,

@@ -10,8 +10,14 @@ export type HoldingProxy = {
   open(): void
 }
 
-/** Starts a proxy that forwards this many bytes from clients, and holds back the rest until `open` is called. */
-export async function startHoldingProxy(server: {port: number}, bytes: number): Promise<HoldingProxy> {
+/**
+ * Starts a proxy that forwards this many bytes from clients, and holds back the rest until `open`
+ * is called.
+ */
+export async function startHoldingProxy(
+  server: {port: number},
+  bytes: number,
+): Promise<HoldingProxy> {
   let passed = 0
   let isOpen = false
   let fill = () => {}
@@ -19,6 +25,7 @@ export async function startHoldingProxy(server: {port: number}, bytes: number): 
     fill = resolve
   })
   const clients = new Set<Socket>()
+
   const {url} = await startProxy(server, (client, upstream) => {
     clients.add(client)
     client.on('close', () => clients.delete(client))
@@ -31,6 +38,7 @@ export async function startHoldingProxy(server: {port: number}, bytes: number): 
     })
     upstream.on('data', (data) => client.write(data))
   })
+
   return {
     url,
     filledBy: (running) =>

@@ -2,8 +2,8 @@ import {connect, createServer, type Socket} from 'node:net'
 import {atEnd} from '../lifetime.ts'
 
 /**
- * Starts a proxy in front of a server until the end of the test. When one side closes its connection, the other is
- * closed too.
+ * Starts a proxy in front of a server until the end of the test. When one side closes its
+ * connection, the other is closed too.
  *
  * @param relay passes data between the sockets of a new connection
  */

@@ -36,11 +36,14 @@ async function relay(client: Socket, {user, password}: Options, asked: string[])
   const methods = await take(client, count!)
   const method = user === undefined ? 0 : 2
   client.write(Buffer.from([5, methods.includes(method) ? method : 0xff]))
+
   if (user !== undefined) {
     await take(client, 1)
-    const [name, secret] = [await text(client), await text(client)]
+    const name = await text(client)
+    const secret = await text(client)
     const known = name === user && secret === password
     client.write(Buffer.from([1, known ? 0 : 1]))
+
     if (!known) {
       client.end()
       return
@@ -51,6 +54,7 @@ async function relay(client: Socket, {user, password}: Options, asked: string[])
   const host = kind === 1 ? [...(await take(client, 4))].join('.') : await text(client)
   const port = (await take(client, 2)).readUInt16BE()
   asked.push(`${host}:${port}`)
+
   const answer = (code: number) => client.write(Buffer.from([5, code, 0, 1, 0, 0, 0, 0, 0, 0]))
   const upstream = connect({host, port}, () => {
     answer(0)

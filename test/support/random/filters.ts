@@ -39,8 +39,9 @@ const FILTERS = 150
 type Select = (source: string, warn: (text: string) => void) => number[] | Promise<number[]>
 
 /**
- * Checks that a filter gives the answer that its author meant, or an error. Random filters have to select exactly the
- * items that a model selects. With one mistake anywhere in them, they have to be refused.
+ * Checks that a filter gives the answer that its author meant, or an error. Random filters have to
+ * select exactly the items that a model selects. With one mistake anywhere in them, they have to be
+ * refused.
  *
  * @param prepare gets the values of the fields of each item
  */
@@ -56,13 +57,15 @@ export async function checkFilters<Name extends string>(
   const rows = Array.from({length: ROWS}, (_, i) =>
     fields.map(({choices}) => (i < choices.length ? i : below(choices.length))),
   )
-  const toItem = (row: Row) => Object.keys(byName).map((name, i) => [name, fields[i]?.choices[row[i] ?? 0]?.value])
+  const toItem = (row: Row) =>
+    Object.keys(byName).map((name, i) => [name, fields[i]?.choices[row[i] ?? 0]?.value])
   const select = prepare(rows.map((row) => Object.fromEntries(toItem(row))))
 
   function comparison(): Generated {
     const field = pick(fields)
     const {paths, choices, hasOrder, wrap = String} = field
     const rank = (row: Row) => row[fields.indexOf(field)] ?? 0
+
     const write = (index: number) => pick(choices[index]?.written ?? [])
     const one = below(choices.length)
     const other = below(choices.length)
@@ -72,21 +75,33 @@ export async function checkFilters<Name extends string>(
     }
 
     const [operator, test] = pick(Object.entries(COMPARISONS).slice(0, hasOrder ? undefined : 2))
-    if (below(4) === 0)
-      return {source: wrap(`${write(one)} ${operator} ${pick(paths)}`), holds: (row) => test(one, rank(row))}
-    return {source: wrap(`${pick(paths)} ${operator} ${write(one)}`), holds: (row) => test(rank(row), one)}
+    if (below(4) === 0) {
+      return {
+        source: wrap(`${write(one)} ${operator} ${pick(paths)}`),
+        holds: (row) => test(one, rank(row)),
+      }
+    }
+
+    return {
+      source: wrap(`${pick(paths)} ${operator} ${write(one)}`),
+      holds: (row) => test(rank(row), one),
+    }
   }
 
   function mistake(): Generated {
     const {paths, choices, wrong = [], wrap = String} = pick(fields)
     const path = pick(paths)
     const operator = pick(['==', '!='])
-    if (wrong.length > 0 && below(2) === 0)
+    if (wrong.length > 0 && below(2) === 0) {
       return {source: wrap(`${path} ${operator} ${pick(wrong)}`), holds: () => false}
+    }
 
     const {index} = pick([...path.matchAll(/[a-z]/gi)])
     const misspelled = `${path.slice(0, index)}q${path.slice(index)}`
-    return {source: wrap(`${misspelled} ${operator} ${pick(pick(choices).written)}`), holds: () => false}
+    return {
+      source: wrap(`${misspelled} ${operator} ${pick(pick(choices).written)}`),
+      holds: () => false,
+    }
   }
 
   /** @param leaf creates one of the comparisons */
@@ -94,7 +109,9 @@ export async function checkFilters<Name extends string>(
     if (depth === 0) return leaf()
     const inner = combine(depth - 1, leaf)
     const kind = below(3)
-    if (kind === 0) return {source: `${pick(['!', 'not '])}(${inner.source})`, holds: (row) => !inner.holds(row)}
+    if (kind === 0) {
+      return {source: `${pick(['!', 'not '])}(${inner.source})`, holds: (row) => !inner.holds(row)}
+    }
 
     const other = combine(below(depth), comparison)
     const parts = below(2) === 0 ? [inner, other] : [other, inner]

@@ -13,7 +13,10 @@ type Fields = {[name: string]: unknown}
 /** The content of a file for `apply`. As JSON it is a valid file, too. */
 export type Manifest = {streams: Fields[]; buckets: Fields[]; objects: Fields[]}
 
-/** The settings of each stream that are the same in all files. `since` is the first server version: 9 for 2.9. */
+/**
+ * The settings of each stream that are the same in all files. `since` is the first server version:
+ * 9 for 2.9.
+ */
 const STREAMS = {
   PLAIN: {since: 9},
   QUEUE: {since: 9, retention: 'workqueue'},
@@ -40,8 +43,9 @@ type FixedSettings = {
 }
 
 /**
- * Generates a valid file for `apply`, with the values that people write: units, offsets of time zones, empty texts and
- * null. All files have the same names, so that each one changes what the previous one created.
+ * Generates a valid file for `apply`, with the values that people write: units, offsets of time
+ * zones, empty texts and null. All files have the same names, so that each one changes what the
+ * previous one created.
  *
  * @param random `seeded(1)`
  * @param minor version of the server: 9 for 2.9
@@ -77,6 +81,7 @@ class Generator {
     const isStrict = fixed.allow_msg_counter || fixed.allow_msg_schedules
     const perSubject = pick(undefined, undefined, -1, 1, 5, '1k', 0)
     const discard = isStrict ? undefined : pick(undefined, 'old', 'new')
+
     return present({
       name,
       ...fixed,
@@ -90,10 +95,13 @@ class Generator {
       max_msgs: some(() => pick(-1, 100, '10k', 0, null)),
       max_bytes: some(() => pick(-1, '10MiB', 1_000_000, 0)),
       max_msgs_per_subject: perSubject,
-      discard_new_per_subject: discard === 'new' && (perSubject === 1 || perSubject === 5) ? some(() => true) : null,
+      discard_new_per_subject:
+        discard === 'new' && (perSubject === 1 || perSubject === 5) ? some(() => true) : null,
       max_msg_size: isPlain || mirror || sources ? undefined : some(() => pick(-1, '10k', 1000, 0)),
       max_consumers: some(() => pick(-1, 10, 0), 0.1),
-      duplicate_window: isMirror ? undefined : some(() => pick('2s', '5s', sources ? '3s' : '0s', null), 0.2),
+      duplicate_window: isMirror
+        ? undefined
+        : some(() => pick('2s', '5s', sources ? '3s' : '0s', null), 0.2),
       replicas: some(() => pick(1, 0)),
       no_ack: some(() => pick(true, false), 0.1),
       allow_direct: some(() => pick(true, false)),
@@ -110,7 +118,9 @@ class Generator {
           : undefined,
       })),
       subject_delete_marker_ttl: fixed.allow_msg_ttl && some(() => pick('10s', '1h', 0)),
-      ...this.newer(12, () => ({allow_atomic: isMirror ? undefined : some(() => pick(true, false), 0.1)})),
+      ...this.newer(12, () => ({
+        allow_atomic: isMirror ? undefined : some(() => pick(true, false), 0.1),
+      })),
       consumers: this.consumers(mirror ?? sources ?? name, fixed),
     })
   }
@@ -132,7 +142,9 @@ class Generator {
         compression: some(() => pick('s2', 'none', true, false)),
         metadata: some(() => pick({owner: 'billing'}, {})),
       })),
-      ...this.newer(11, () => ({marker_ttl: origin === 'mirror' ? undefined : some(() => pick('10s', '1h', 0), 0.2)})),
+      ...this.newer(11, () => ({
+        marker_ttl: origin === 'mirror' ? undefined : some(() => pick('10s', '1h', 0), 0.2),
+      })),
     })
   }
 
@@ -152,11 +164,16 @@ class Generator {
   }
 
   /** @param subject the first token of the subjects that the stream has */
-  private consumers(subject: string, {retention, consumer_limits: limits}: Omit<FixedSettings, 'since'>): Fields[] {
+  private consumers(
+    subject: string,
+    {retention, consumer_limits: limits}: Omit<FixedSettings, 'since'>,
+  ): Fields[] {
     if (this.chance(0.3)) return []
     // Consumers of a work queue must not overlap.
     const names = retention === 'workqueue' ? ['PULL'] : ['PULL', 'PUSH', 'LAST']
-    return names.map((name) => this.consumer(name, subject, retention === 'workqueue', limits !== undefined))
+    return names.map((name) =>
+      this.consumer(name, subject, retention === 'workqueue', limits !== undefined),
+    )
   }
 
   private consumer(name: string, subject: string, isQueue: boolean, isLimited: boolean): Fields {
@@ -164,14 +181,22 @@ class Generator {
     const isPush = name === 'PUSH'
     const ack = isQueue || isLimited ? 'explicit' : pick('explicit', 'explicit', 'all', 'none')
     const isAcknowledged = ack !== 'none'
-    const backoff = isAcknowledged ? some(() => pick(['5s', '1m'], ['1s'], [], null), 0.2) : undefined
+    const backoff = isAcknowledged
+      ? some(() => pick(['5s', '1m'], ['1s'], [], null), 0.2)
+      : undefined
     const isPaused = this.minor >= 11 && this.chance(0.1)
+
     return present({
       name,
       description: some(() => pick('bills', '', null)),
       ack_policy: ack,
-      ...(isPush && {deliver_subject: pick('out', 'out.x'), deliver_group: some(() => pick('group', null), 0.2)}),
-      ...(isPush && ack !== 'none' && this.chance(0.3) ? {flow_control: true, idle_heartbeat: pick('5s', '30s')} : {}),
+      ...(isPush && {
+        deliver_subject: pick('out', 'out.x'),
+        deliver_group: some(() => pick('group', null), 0.2),
+      }),
+      ...(isPush && ack !== 'none' && this.chance(0.3)
+        ? {flow_control: true, idle_heartbeat: pick('5s', '30s')}
+        : {}),
       ...(name === 'LAST' && {
         deliver_policy: 'last_per_subject',
         filter_subject: pick(`${subject}.x`, this.minor < 10 ? `${subject}.x` : `${subject}.>`),
@@ -196,9 +221,15 @@ class Generator {
       }),
       ...this.newer(10, () => ({metadata: some(() => pick({owner: 'billing'}, {}))})),
       ...this.newer(11, () => ({
-        pause_until: isPaused ? pick('2100-01-02T03:04:05Z', '2100-01-02T03:04:05+02:00', '', null) : undefined,
+        pause_until: isPaused
+          ? pick('2100-01-02T03:04:05Z', '2100-01-02T03:04:05+02:00', '', null)
+          : undefined,
         ...(!isPush && ack === 'explicit' && this.chance(0.1)
-          ? {priority_policy: 'pinned_client', priority_groups: ['a'], priority_timeout: some(() => '1m')}
+          ? {
+              priority_policy: 'pinned_client',
+              priority_groups: ['a'],
+              priority_timeout: some(() => '1m'),
+            }
           : {}),
       })),
     })
@@ -230,7 +261,11 @@ class Generator {
   }
 
   private republish(subjects: string): Fields {
-    return this.pick({dest: 'copy.>'}, {src: subjects, dest: 'copy.>'}, {dest: 'copy.>', headers_only: true})
+    return this.pick(
+      {dest: 'copy.>'},
+      {src: subjects, dest: 'copy.>'},
+      {dest: 'copy.>', headers_only: true},
+    )
   }
 
   private readonly chance = (probability: number): boolean => this.random() < probability
@@ -243,7 +278,8 @@ class Generator {
     this.chance(probability) ? value() : undefined
 
   /** Fields that servers have since 2.`minor`. */
-  private readonly newer = (minor: number, fields: () => Fields): Fields => (this.minor >= minor ? fields() : {})
+  private readonly newer = (minor: number, fields: () => Fields): Fields =>
+    this.minor >= minor ? fields() : {}
 }
 
 const present = (fields: Fields): Fields =>

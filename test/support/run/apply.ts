@@ -9,5 +9,9 @@ const silent = {log() {}, notice() {}, warn() {}, async confirm() {}}
 export async function applyPlanned(api: JetStreamApi, changes: Change[]) {
   const plan = {effect: 'apply', streams: changes.map(({stream}) => stream)}
   const announcement = await Announcement.make(plan, {force: true}, silent)
-  return applyChanges(api, changes, {announcement, interrupt: new AbortController().signal, report() {}})
+  return applyChanges(api, changes, {
+    announcement,
+    interrupt: new AbortController().signal,
+    report() {},
+  })
 }

@@ -21,8 +21,8 @@ export type Words = string | readonly string[]
 
 export type Options = {
   /**
-   * Input of the command: text or bytes (through a pipe if the command is left running), `null` for /dev/null (the
-   * default), or a file.
+   * Input of the command: text or bytes (through a pipe if the command is left running), `null` for
+   * /dev/null (the default), or a file.
    */
   stdin?: string | Uint8Array | null | {file: string}
   env?: Record<string, string | undefined>
@@ -45,8 +45,8 @@ export type Nats = {
   /** Starts a command, which is killed at the end of the test. */
   start(words: Words, options?: Options): Running
   /**
-   * Starts a command in a terminal (`script`). `stdout()` contains stdout and stderr, `write()` types. `cols` and
-   * `rows` set the size.
+   * Starts a command in a terminal (`script`). `stdout()` contains stdout and stderr, `write()`
+   * types. `cols` and `rows` set the size.
    */
   inTerminal(words: Words, options?: TerminalOptions): Running
   /** Runs a command in a terminal without typing. */
@@ -59,7 +59,10 @@ export type Nats = {
   startShell(script: string, options?: Options): Running
   /** Runs several command lines in order. */
   each(lines: readonly Words[], options?: Options): Promise<Result[]>
-  /** Runs a command with --json, expects success without output on stderr, and returns the parsed result. */
+  /**
+   * Runs a command with --json, expects success without output on stderr, and returns the parsed
+   * result.
+   */
   // biome-ignore lint/suspicious/noExplicitAny: the documents are of many shapes
   json(words: Words, options?: Options): Promise<any>
   /** Expects a command to fail with this exit code and text on stderr. */
@@ -70,7 +73,8 @@ export type Nats = {
 
 export type {Result, Running}
 
-export const toWords = (words: Words): readonly string[] => (typeof words === 'string' ? splitWords(words) : words)
+export const toWords = (words: Words): readonly string[] =>
+  typeof words === 'string' ? splitWords(words) : words
 
 /** Busy machines need longer timeouts than people would accept. */
 const TIMEOUT = '10s'
@@ -89,19 +93,34 @@ function program(url?: () => string): Nats {
       ? startAlone(words, options)
       : startPooled(words, options)
   }
+
   const run = (words: Words, given?: Options) => {
     const options = complete(given)
-    return needsNewProcess(options) ? startAlone(words, options).whole() : startPooled(words, options).done
+    return needsNewProcess(options)
+      ? startAlone(words, options).whole()
+      : startPooled(words, options).done
   }
+
   const inTerminal: Nats['inTerminal'] = (words, given) =>
-    terminal(`exec ${[...commandOf(given), ...toWords(words)].map(quote).join(' ')}`, complete(given))
-  const shellInTerminal: Nats['shellInTerminal'] = (script, given) => terminal(script, withProgram(complete(given)))
+    terminal(
+      `exec ${[...commandOf(given), ...toWords(words)].map(quote).join(' ')}`,
+      complete(given),
+    )
+
+  const shellInTerminal: Nats['shellInTerminal'] = (script, given) =>
+    terminal(script, withProgram(complete(given)))
   const terminal = (script: string, options: TerminalOptions) => {
     const env = {TERM, ...options.env}
-    return startProgram(...wrapInTerminal(script, options), {...options, env, stdin: options.stdin ?? ''})
+    return startProgram(...wrapInTerminal(script, options), {
+      ...options,
+      env,
+      stdin: options.stdin ?? '',
+    })
   }
+
   const startShell: Nats['startShell'] = (script, given) =>
     startProgram('bash', ['-c', script], withProgram(complete(given)), true)
+
   /** Puts the program and jq on the PATH. */
   const withProgram = <O extends Options>(options: O): O => {
     const command = commandOf(options).map(quote).join(' ')
@@ -110,8 +129,12 @@ function program(url?: () => string): Nats {
       writeScript(join(folder, 'nats'), command)
       writeScript(join(folder, 'jq'), [process.execPath, JQ].map(quote).join(' '))
     }
+
     programs.set(command, folder)
-    return {...options, env: {...options.env, PATH: `${folder}:${options.env?.PATH ?? process.env.PATH}`}}
+    return {
+      ...options,
+      env: {...options.env, PATH: `${folder}:${options.env?.PATH ?? process.env.PATH}`},
+    }
   }
 
   return Object.assign(run, {
@@ -126,7 +149,9 @@ function program(url?: () => string): Nats {
     startShell,
     shell(script: string, options?: Options) {
       const [program, ...words] = SIMPLE.test(script) ? splitWords(script) : []
-      return program === 'nats' ? run(words, withProgram(complete(options))) : startShell(script, options).whole()
+      return program === 'nats'
+        ? run(words, withProgram(complete(options)))
+        : startShell(script, options).whole()
     },
     async each(lines: readonly Words[], options?: Options) {
       const results: Result[] = []
@@ -140,14 +165,20 @@ function program(url?: () => string): Nats {
     },
     async fails(words: Words, code: number, error: string, options?: Options) {
       const result = await run(words, options)
-      expect({stderr: result.stderr, code: result.code}).toEqual({stderr: expect.stringContaining(error), code})
+      expect({stderr: result.stderr, code: result.code}).toEqual({
+        stderr: expect.stringContaining(error),
+        code,
+      })
       return result
     },
     on: program,
   })
 }
 
-/** Whether a command needs a new process: for another program, or for variables that Node reads only when it starts. */
+/**
+ * Whether a command needs a new process: for another program, or for variables that Node reads only
+ * when it starts.
+ */
 const needsNewProcess = ({node, bin, env = {}}: Options) =>
   Boolean(NATS_PROGRAM || node || bin) || Object.keys(env).some((name) => /^(NODE|SSL)_/.test(name))
 
@@ -161,7 +192,12 @@ function startAlone(words: Words, options: Options): Running {
 }
 
 /** Starts any program in the environment of a test. */
-export const startProgram = (command: string, args: string[], options: Options, group?: boolean): Running =>
+export const startProgram = (
+  command: string,
+  args: string[],
+  options: Options,
+  group?: boolean,
+): Running =>
   atHome(options, (env) => {
     const {cwd, stdin = null} = options
     return inProcess(command, args, {env, cwd, stdin, group})
@@ -206,9 +242,12 @@ function atHome(
   return running
 }
 
-// Without NODE_EXTRA_CA_CERTS, because Node reads these certificates at each start, which takes 40 of 106 ms.
+// Without NODE_EXTRA_CA_CERTS, because Node reads these certificates at each start, which takes 40
+// of 106 ms.
 const NOT_PASSED_ON = /^(NATS_|XDG_|NO_COLOR|FORCE_COLOR|EDITOR|VISUAL|NODE_EXTRA_CA_CERTS)/
-const PASSED_ON = Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_PASSED_ON.test(name)))
+const PASSED_ON = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !NOT_PASSED_ON.test(name)),
+)
 
 function environment({env, home}: Options & {home: string}): NodeJS.ProcessEnv {
   const own = {

@@ -1,5 +1,5 @@
-// Runs one command line after the other, each with its own environment, working directory and stdin. This saves the
-// start of Node, which takes longer than most commands (process-pool.ts).
+// Runs one command line after the other, each with its own environment, working directory and
+// stdin. This saves the start of Node, which takes longer than most commands (process-pool.ts).
 const {closeSync, openSync} = require('node:fs')
 const {join} = require('node:path')
 const tty = require('node:tty')
@@ -12,7 +12,8 @@ const {isolate} = load('isolation')
 process.argv = [process.execPath, join(program, '..', '..', 'bin', 'nats.js')]
 
 /** Whether no timer, connection or file operation is active. */
-const isQuiet = () => process.getActiveResourcesInfo().every((name) => /^(Pipe|TTY)Wrap$/.test(name))
+const isQuiet = () =>
+  process.getActiveResourcesInfo().every((name) => /^(Pipe|TTY)Wrap$/.test(name))
 
 process.on('message', async (job) => {
   if (job === 'quiet?') return process.send(isQuiet())

@@ -10,7 +10,10 @@ type Stream = 'stdout' | 'stderr'
 const PROGRAM = join(import.meta.dirname, '..', '..', '..', 'dist', 'main.cjs')
 /** The number of idle processes to keep. */
 const IDLE = 6
-/** Written after the output of a command: `\0`, the token of the process, three characters for the exit code, `\0`. */
+/**
+ * Written after the output of a command: `\0`, the token of the process, three characters for the
+ * exit code, `\0`.
+ */
 const MARK_SIZE = 41
 
 /** A child process that runs one command line after the other. */
@@ -34,15 +37,24 @@ class PooledProcess {
       PROGRAM,
       this.token,
     ]
+
     const [command, args] = terminal
       ? wrapInTerminal(`exec ${words.map(quote).join(' ')}`, terminal)
       : [words[0]!, words.slice(1)]
-    this.child = spawn(command, args, {env, stdio: [terminal ? 'pipe' : 'ignore', 'pipe', 'pipe', 'ipc']})
+    this.child = spawn(command, args, {
+      env,
+      stdio: [terminal ? 'pipe' : 'ignore', 'pipe', 'pipe', 'ipc'],
+    })
+
     const {stdin, stdout, stderr, channel} = this.child
     stdout!.on('data', (chunk) => this.take('stdout', chunk))
     stderr!.on('data', (chunk) => this.take('stderr', chunk))
+
     // Do not keep the worker running.
-    for (const held of [this.child, channel, stdin, stdout, stderr]) (held as {unref(): void} | null)?.unref()
+    for (const held of [this.child, channel, stdin, stdout, stderr]) {
+      ;(held as {unref(): void} | null)?.unref()
+    }
+
     this.child.on('message', (isQuiet) => (isQuiet ? this.becomeIdle() : this.stop()))
     this.child.on('close', (code, signal) => {
       idle.delete(this)
@@ -53,6 +65,7 @@ class PooledProcess {
   run(job: Job, listener: Listener): Runner {
     this.listener = listener
     this.open.add('stdout')
+
     // A terminal has only one output.
     if (!this.terminal) this.open.add('stderr')
     this.child.send(job)
@@ -73,6 +86,7 @@ class PooledProcess {
     this.held[stream] = hasEnded ? NOTHING : data.subarray(end)
     if (end > 0) this.listener?.take(stream, data.subarray(0, end))
     if (!hasEnded) return
+
     this.open.delete(stream)
     if (this.open.size === 0) this.finish(Number(data.toString('latin1', mark + 37, mark + 40)))
   }
@@ -80,7 +94,8 @@ class PooledProcess {
   private finish(code: number): void {
     const {listener} = this
     this.listener = undefined
-    // A signal may arrive only now, and interrupted work may continue, so ask whether the process is idle.
+    // A signal may arrive only now, and interrupted work may continue, so ask whether the process
+    // is idle.
     if (this.wasSignalled) this.child.send('quiet?', () => {})
     else this.becomeIdle()
     listener!.end(code, null)

@@ -2,7 +2,13 @@ import {type ChildProcess, spawn} from 'node:child_process'
 import {openSync} from 'node:fs'
 import {atEnd} from '../lifetime.ts'
 
-export type Result = {stdout: string; stderr: string; code: number | null; signal: NodeJS.Signals | null; raw: Buffer}
+export type Result = {
+  stdout: string
+  stderr: string
+  code: number | null
+  signal: NodeJS.Signals | null
+  raw: Buffer
+}
 
 /** Receives the output and the end of a command. */
 export type Listener = {
@@ -36,6 +42,7 @@ export class Running {
       settle = resolve
       fail = reject
     })
+
     this.runner = run({
       take: (stream, chunk) => {
         timer.refresh()
@@ -58,7 +65,9 @@ export class Running {
   /** The process, if the command has its own. */
   get child(): ChildProcess {
     const {child} = this.runner
-    if (!child) throw new Error('this command has no process of its own: start it with {alone: true}')
+    if (!child) {
+      throw new Error('this command has no process of its own: start it with {alone: true}')
+    }
     return child
   }
 
@@ -83,7 +92,10 @@ export class Running {
   }
 
   /** Waits until the output matches. Fails if the command ends before. */
-  waitFor(stream: 'stdout' | 'stderr', pattern: RegExp | ((text: string) => boolean)): Promise<void> {
+  waitFor(
+    stream: 'stdout' | 'stderr',
+    pattern: RegExp | ((text: string) => boolean),
+  ): Promise<void> {
     const matches = () => {
       const text = this[stream]()
       return typeof pattern === 'function' ? pattern(text) : pattern.test(text)
@@ -91,10 +103,19 @@ export class Running {
     return new Promise((resolve, reject) => {
       const check = () => {
         if (!matches() && !this.isDone) return
+
         this.watchers.delete(check)
-        if (matches()) resolve()
-        else reject(new Error(`ended before ${stream} matched ${pattern}:\n${this.stdout()}\n${this.stderr()}`))
+        if (matches()) {
+          resolve()
+        } else {
+          reject(
+            new Error(
+              `ended before ${stream} matched ${pattern}:\n${this.stdout()}\n${this.stderr()}`,
+            ),
+          )
+        }
       }
+
       this.watchers.add(check)
       check()
     })
@@ -127,13 +148,23 @@ export const inProcess =
   (command: string, args: string[], {env, cwd, stdin, group = false}: ProcessOptions) =>
   (listener: Listener): Runner => {
     const input =
-      stdin === null ? 'ignore' : typeof stdin === 'object' && 'file' in stdin ? openSync(stdin.file, 'r') : 'pipe'
+      stdin === null
+        ? 'ignore'
+        : typeof stdin === 'object' && 'file' in stdin
+          ? openSync(stdin.file, 'r')
+          : 'pipe'
+
     const child = spawn(command, args, {cwd, env, stdio: [input, 'pipe', 'pipe'], detached: group})
-    for (const stream of ['stdout', 'stderr'] as const)
+    for (const stream of ['stdout', 'stderr'] as const) {
       child[stream]!.on('data', (chunk) => listener.take(stream, chunk))
+    }
+
     child.on('error', listener.fail).on('close', listener.end)
     child.stdin?.on('error', () => {})
-    if ((typeof stdin === 'string' || stdin instanceof Uint8Array) && stdin.length > 0) child.stdin!.write(stdin)
+    if ((typeof stdin === 'string' || stdin instanceof Uint8Array) && stdin.length > 0) {
+      child.stdin!.write(stdin)
+    }
+
     return {
       child,
       kill(signal) {

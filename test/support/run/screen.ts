@@ -16,11 +16,16 @@ const KEYS = {
 }
 
 /** Returns the text on the screen of a terminal after this output. */
-export async function screenAfter(output: string, {cols = 80, rows = 24}: Size = {}): Promise<string> {
+export async function screenAfter(
+  output: string,
+  {cols = 80, rows = 24}: Size = {},
+): Promise<string> {
   const terminal = new xterm.Terminal({cols, rows, allowProposedApi: true})
   await new Promise<void>((resolve) => terminal.write(output, resolve))
   const {active} = terminal.buffer
-  const lines = Array.from({length: rows}, (_, i) => active.getLine(active.viewportY + i)!.translateToString(true))
+  const lines = Array.from({length: rows}, (_, i) =>
+    active.getLine(active.viewportY + i)!.translateToString(true),
+  )
   terminal.dispose()
   return lines.join('\n')
 }

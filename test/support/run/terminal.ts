@@ -3,11 +3,16 @@ export type Size = {cols?: number; rows?: number}
 export const quote = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`
 
 /** The program and arguments that run a shell script in a terminal without echo. */
-export function wrapInTerminal(script: string, {cols = 80, rows = 24}: Size): [command: string, args: string[]] {
+export function wrapInTerminal(
+  script: string,
+  {cols = 80, rows = 24}: Size,
+): [command: string, args: string[]] {
   const inner = `stty cols ${cols} rows ${rows} -echo; ${script}`
   // BSD's `script` takes the command as separate words.
   return [
     'script',
-    process.platform === 'darwin' ? ['-q', '/dev/null', 'sh', '-c', inner] : ['-qefc', inner, '/dev/null'],
+    process.platform === 'darwin'
+      ? ['-q', '/dev/null', 'sh', '-c', inner]
+      : ['-qefc', inner, '/dev/null'],
   ]
 }

@@ -15,7 +15,11 @@ export type ToPublish = {
   reply?: string
   headers?: [string, string][]
 }
-export type ToStore = {subject: string; body?: string | Uint8Array; headers?: Record<string, string>}
+export type ToStore = {
+  subject: string
+  body?: string | Uint8Array
+  headers?: Record<string, string>
+}
 
 /**
  * Connects with nats.js to prepare and check data. Closed at the end of the test, or of the file.
@@ -26,7 +30,13 @@ export async function connectTo(url: string, options: ConnectionOptions = {}): P
   const servers = url.split(',')
   const {username: user, password: pass} = new URL(servers[0]!)
   const login = user ? {user, pass} : {}
-  const nc = await connect({servers, maxReconnectAttempts: -1, reconnectTimeWait: 100, ...login, ...options})
+  const nc = await connect({
+    servers,
+    maxReconnectAttempts: -1,
+    reconnectTimeWait: 100,
+    ...login,
+    ...options,
+  })
   atEnd(() => nc.close())
   return new Client(nc)
 }
@@ -42,7 +52,8 @@ const within = (ms: number, start: (resolve: () => void) => void): Promise<void>
   })
 
 /** Temporary errors of a cluster that has just started or is electing a leader. */
-const NOT_YET = /no suitable peers|peer offline|insufficient resources|temporarily unavailable|no responders|timeout/i
+const NOT_YET =
+  /no suitable peers|peer offline|insufficient resources|temporarily unavailable|no responders|timeout/i
 
 export class Client {
   readonly nc: NatsConnection
@@ -70,6 +81,7 @@ export class Client {
         inbox.take(msg)
       },
     })
+
     // Messages of other tests on the subject would keep this process busy.
     atEnd(() => this.nc.isClosed() || subscription.unsubscribe())
     await this.nc.flush()
@@ -77,23 +89,26 @@ export class Client {
   }
 
   /**
-   * Sends a request to the JetStream API and throws its errors. Without a leader there is no response: repeat the
-   * request.
+   * Sends a request to the JetStream API and throws its errors. Without a leader there is no
+   * response: repeat the request.
    */
   // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
   readonly api = async (subject: string, payload?: object): Promise<any> => {
     const body = payload ? JSON.stringify(payload) : ''
     const send = (timeout: number) => this.nc.request(`$JS.API.${subject}`, body, {timeout})
+
     // A cluster that has just started can lose the response about a new stream or consumer.
-    const reply = await (subject.includes('.CREATE.') ? send(3000).catch(() => send(10_000)) : send(10_000))
+    const reply = await (subject.includes('.CREATE.')
+      ? send(3000).catch(() => send(10_000))
+      : send(10_000))
     const answer = reply.json<{error?: {description: string}}>()
     if (answer.error) throw new Error(`${subject}: ${answer.error.description}`)
     return answer
   }
 
   /**
-   * Creates a stream. It tries again if servers have just started: replicas may not be possible yet, or the answer is
-   * lost.
+   * Creates a stream. It tries again if servers have just started: replicas may not be possible
+   * yet, or the answer is lost.
    */
   readonly createStream = async (name: string, config: object = {}): Promise<void> => {
     const whole = {name, subjects: [`${name.toLowerCase()}.>`], ...config}
@@ -108,36 +123,44 @@ export class Client {
     })
   }
 
-  /** Stores messages in order, `window` at a time. A request for each would take ten times as long. */
+  /**
+   * Stores messages in order, `window` at a time. A request for each would take ten times as long.
+   */
   readonly store = async (messages: Iterable<ToStore>, window = 500): Promise<void> => {
     const inbox = createInbox()
     let acknowledged = () => {}
     let notStored = new Map<string, () => Promise<void>>()
     const subscription = this.nc.subscribe(`${inbox}.*`, {
       callback: (_, {subject, data, headers: status}) => {
-        // With a new stream, other servers of a cluster may respond with 503 (no responders) at first.
+        // With a new stream, other servers of a cluster may respond with 503 (no responders) at
+        // first.
         const wasStored = data.length > 0 || status?.code !== 503
         if (wasStored) notStored.delete(subject)
         unanswered--
         if (unanswered === 0) acknowledged()
       },
     })
+
     let unanswered = 0
     const finish = async () => {
       if (unanswered > 0) await within(10_000, (resolve) => (acknowledged = resolve))
       for (const repeat of notStored.values()) await repeat()
       notStored = new Map()
     }
+
     let count = 0
     for (const {subject, body = '', headers: list = {}} of messages) {
       const block = Object.keys(list).length > 0 ? headers() : undefined
       for (const [name, value] of Object.entries(list)) block!.append(name, value)
       const reply = `${inbox}.${count++}`
-      notStored.set(reply, () => this.request(subject, body, {timeout: 10_000, ...(block && {headers: block})}))
+      notStored.set(reply, () =>
+        this.request(subject, body, {timeout: 10_000, ...(block && {headers: block})}),
+      )
       unanswered++
       this.nc.publish(subject, body, {reply, headers: block})
       if (notStored.size === window) await finish()
     }
+
     await finish()
     subscription.unsubscribe()
   }
@@ -147,8 +170,15 @@ export class Client {
     return this.store(Array.from({length: count}, (_, i) => ({subject, body: String(from + i)})))
   }
 
-  /** Stores a message. It retries, because other servers of a cluster may have no responders for a new stream yet. */
-  private async request(subject: string, body: string | Uint8Array, options: RequestOptions): Promise<void> {
+  /**
+   * Stores a message. It retries, because other servers of a cluster may have no responders for a
+   * new stream yet.
+   */
+  private async request(
+    subject: string,
+    body: string | Uint8Array,
+    options: RequestOptions,
+  ): Promise<void> {
     for (let left = 100; ; left--) {
       try {
         await this.nc.request(subject, body, options)
@@ -183,10 +213,14 @@ export class Inbox {
 }
 
 /** The lines `0`, `1`, … as stored by `storeNumbers`. */
-export const numbers = (count: number, from = 0) => Array.from({length: count}, (_, i) => `${from + i}\n`).join('')
+export const numbers = (count: number, from = 0) =>
+  Array.from({length: count}, (_, i) => `${from + i}\n`).join('')
 
 /** Waits until `check` returns true. Slow checks, such as commands, run less often. */
-export async function until(check: () => boolean | Promise<boolean>, limit = 100_000): Promise<void> {
+export async function until(
+  check: () => boolean | Promise<boolean>,
+  limit = 100_000,
+): Promise<void> {
   for (const end = Date.now() + limit; ; ) {
     const asked = performance.now()
     if (await check()) return

@@ -1,8 +1,8 @@
 import {connect, createServer} from 'node:net'
 
 /**
- * The URL of a port that refuses connections. A connection of this process uses the port, so that no other program can
- * listen on it.
+ * The URL of a port that refuses connections. A connection of this process uses the port, so that
+ * no other program can listen on it.
  */
 export const NOWHERE = await new Promise<string>((resolve, reject) => {
   const listener = createServer((socket) => socket.unref())

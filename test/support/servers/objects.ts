@@ -2,12 +2,16 @@ import {createHash} from 'node:crypto'
 import {type ObjectStore, type ObjectStoreOptions, Objm, setSha256Backend} from '@nats-io/obj'
 import {type Client, connectTo} from './client.ts'
 
-// The default is written in JavaScript, which would take half of the time of the object store tests.
+// The default is written in JavaScript, which would take half of the time of the object store
+// tests.
 setSha256Backend('native')
 
 export const sha256 = (data: Uint8Array | string) => createHash('sha256').update(data).digest('hex')
 
-/** Returns functions that use object stores with nats.js, and that read and write their messages directly. */
+/**
+ * Returns functions that use object stores with nats.js, and that read and write their messages
+ * directly.
+ */
 export async function objectsOn(url: string): Promise<Objects> {
   return new Objects(await connectTo(url))
 }
@@ -21,10 +25,17 @@ class Objects {
     this.objm = new Objm(client.nc)
   }
 
-  readonly create = (bucket: string, options: Partial<ObjectStoreOptions> = {}): Promise<ObjectStore> =>
-    this.objm.create(bucket, options)
+  readonly create = (
+    bucket: string,
+    options: Partial<ObjectStoreOptions> = {},
+  ): Promise<ObjectStore> => this.objm.create(bucket, options)
 
-  readonly put = async (bucket: string, name: string, data: Uint8Array | string, chunkSize?: number): Promise<void> => {
+  readonly put = async (
+    bucket: string,
+    name: string,
+    data: Uint8Array | string,
+    chunkSize?: number,
+  ): Promise<void> => {
     const store = await this.objm.open(bucket)
     const options = chunkSize ? {max_chunk_size: chunkSize} : undefined
     await store.put({name, options}, new Blob([Buffer.from(data as string)]).stream())
@@ -36,13 +47,18 @@ class Objects {
     return sha256(blob!)
   }
 
-  readonly info = async (bucket: string, name: string) => (await (await this.objm.open(bucket)).info(name))!
+  readonly info = async (bucket: string, name: string) =>
+    (await (await this.objm.open(bucket)).info(name))!
 
   /** The number of stored chunks by nuid. */
   readonly chunks = async (bucket: string): Promise<{[nuid: string]: number}> => {
-    const {state} = await this.client.api(`STREAM.INFO.OBJ_${bucket}`, {subjects_filter: `$O.${bucket}.C.>`})
+    const {state} = await this.client.api(`STREAM.INFO.OBJ_${bucket}`, {
+      subjects_filter: `$O.${bucket}.C.>`,
+    })
     const entries = Object.entries<number>(state.subjects ?? {})
-    return Object.fromEntries(entries.map(([subject, count]) => [subject.split('.').at(-1)!, count]))
+    return Object.fromEntries(
+      entries.map(([subject, count]) => [subject.split('.').at(-1)!, count]),
+    )
   }
 
   /** The metadata as it is stored, with its headers and its sequence. */
@@ -55,10 +71,17 @@ class Objects {
   }
 
   /** Stores metadata without checking it. */
-  readonly writeMeta = async (bucket: string, meta: {name: string; [field: string]: unknown}): Promise<void> => {
+  readonly writeMeta = async (
+    bucket: string,
+    meta: {name: string; [field: string]: unknown},
+  ): Promise<void> => {
     const name = Buffer.from(meta.name).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
     await this.client.store([
-      {subject: `$O.${bucket}.M.${name}`, body: JSON.stringify(meta), headers: {'Nats-Rollup': 'sub'}},
+      {
+        subject: `$O.${bucket}.M.${name}`,
+        body: JSON.stringify(meta),
+        headers: {'Nats-Rollup': 'sub'},
+      },
     ])
   }
 }

@@ -28,8 +28,13 @@ export const INFO = {
 
 export const infoLine = (info: object = INFO): string => `INFO ${JSON.stringify(info)}\r\n`
 
-/** Starts a fake server that sends the data of a script, which may violate the protocol. It stops with the test. */
-export async function startPeer(script: Script): Promise<{url: string; port: number; connections(): number}> {
+/**
+ * Starts a fake server that sends the data of a script, which may violate the protocol. It stops
+ * with the test.
+ */
+export async function startPeer(
+  script: Script,
+): Promise<{url: string; port: number; connections(): number}> {
   let connections = 0
   const sockets = new Set<Socket>()
   const server: Server = createServer((socket) => {
@@ -37,6 +42,7 @@ export async function startPeer(script: Script): Promise<{url: string; port: num
     sockets.add(socket)
     socket.on('error', () => {}).on('close', () => sockets.delete(socket))
     socket.write(script.greeting ?? infoLine())
+
     let rest = ''
     let loggedIn = false
     socket.setEncoding('latin1').on('data', (text: string) => {
@@ -45,7 +51,11 @@ export async function startPeer(script: Script): Promise<{url: string; port: num
       for (const line of lines) {
         if (socket.destroyed) return
         if (loggedIn) {
-          const said = script.answer ? script.answer(line, socket) : line === 'PING' ? 'PONG\r\n' : undefined
+          const said = script.answer
+            ? script.answer(line, socket)
+            : line === 'PING'
+              ? 'PONG\r\n'
+              : undefined
           if (said !== undefined) socket.write(said)
         } else if (line === 'PING') {
           loggedIn = true
@@ -60,6 +70,7 @@ export async function startPeer(script: Script): Promise<{url: string; port: num
     for (const socket of sockets) socket.destroy()
     server.close()
   })
+
   const {port} = server.address() as {port: number}
   return {url: `nats://127.0.0.1:${port}`, port, connections: () => connections}
 }

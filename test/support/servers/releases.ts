@@ -21,10 +21,24 @@ export async function packRelease(): Promise<Release> {
   const folder = temporaryFolder()
   await mkdir(join(folder, name))
   await copyFile(binary, join(folder, name, BINARY))
-  execFileSync('tar', ['-C', folder, '--use-compress-program=gzip -1', '-cf', join(folder, 'archive'), name])
+
+  execFileSync('tar', [
+    '-C',
+    folder,
+    '--use-compress-program=gzip -1',
+    '-cf',
+    join(folder, 'archive'),
+    name,
+  ])
+
   const archive = await readFile(join(folder, 'archive'))
   const digest = createHash('sha256').update(archive).digest('hex')
-  return {version, name: `${name}.tar.gz`, archive, sums: `${'0'.repeat(64)}  another.zip\n${digest}  ${name}.tar.gz\n`}
+  return {
+    version,
+    name: `${name}.tar.gz`,
+    archive,
+    sums: `${'0'.repeat(64)}  another.zip\n${digest}  ${name}.tar.gz\n`,
+  }
 }
 
 export type ReleaseServer = {

@@ -59,7 +59,8 @@ export type TestServer = {
   /** Kills the process, so that it cannot notify its clients. */
   kill(): Promise<void>
   /**
-   * Stops the process with SIGSTOP: connections stay open, but nothing responds. Resolves once all threads are stopped.
+   * Stops the process with SIGSTOP: connections stay open, but nothing responds. Resolves once all
+   * threads are stopped.
    */
   freeze(): Promise<void>
   /** Continues a frozen process. */
@@ -80,12 +81,16 @@ export async function startServer(options: TestServerOptions = {}): Promise<Test
 export type TestCluster = TestServer[] & {url: string; nats: Nats}
 
 /** Starts a JetStream cluster in which replicated streams can be created. */
-export async function startCluster(size: number, options: TestServerOptions = {}): Promise<TestCluster> {
+export async function startCluster(
+  size: number,
+  options: TestServerOptions = {},
+): Promise<TestCluster> {
   const started = await cluster.startCluster(size, {
     ...(await toStartOptions({...options, jetstream: true})),
     findPorts: freePorts,
   })
   const servers = started.map((server) => controls(server, server.options))
+
   const url = servers.map((server) => server.url).join(',')
   if (options.config === undefined) {
     // Wait until the meta leader has received the available storage of all servers.
@@ -94,13 +99,17 @@ export async function startCluster(size: number, options: TestServerOptions = {}
     await api('STREAM.DELETE.READY')
     await nc.close()
   }
+
   return Object.assign(servers, {url, nats: nats.on(() => url)})
 }
 
 /** An account of a shared server. Accounts do not see each other's data. */
 export type Account = {name: string; url: string; nats: Nats}
 
-/** Configuration of accounts for `createAccountPicker`; twice as many, because a repeated test takes another one. */
+/**
+ * Configuration of accounts for `createAccountPicker`; twice as many, because a repeated test takes
+ * another one.
+ */
 export function accountsConfig(count: number): string {
   const names = Array.from({length: 2 * count}, (_, i) => `A${i + 1}`)
   return `accounts { ${names.map((name) => `${name} { jetstream: enabled, users: [{user: ${name}, password: p}] }`).join('\n')} }`
@@ -117,30 +126,44 @@ export function createAccountPicker(server: {url: string}): () => Account {
 }
 
 /** Starts a hub and a connected leaf node. With `jetstream`, their domains are `hub` and `leaf`. */
-export async function startLeafNode(options: TestServerOptions = {}): Promise<{hub: TestServer; leaf: TestServer}> {
+export async function startLeafNode(
+  options: TestServerOptions = {},
+): Promise<{hub: TestServer; leaf: TestServer}> {
   const [port] = await freePorts(1)
   const domain = (name: string) => (options.jetstream ? `jetstream { domain: ${name} }` : '')
   const startNode = (name: string, config: string) =>
     startServer({...options, name, config: `${config}\n${domain(name)}`})
   const hub = await startNode('hub', `leafnodes { port: ${port} }`)
-  const leaf = await startNode('leaf', `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`)
+  const leaf = await startNode(
+    'leaf',
+    `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`,
+  )
+
   const deadline = Date.now() + 10_000
   while (!/Leafnode connection created/.test(hub.log())) {
     if (Date.now() > deadline) throw new Error(`the leaf node did not connect:\n${leaf.log()}`)
     await new Promise((resolve) => setTimeout(resolve, 10))
   }
+
   return {hub, leaf}
 }
 
-async function toStartOptions(options: TestServerOptions): Promise<start.ServerOptions & {name: string}> {
+async function toStartOptions(
+  options: TestServerOptions,
+): Promise<start.ServerOptions & {name: string}> {
   const {version = 'newest', jetstream = false, http = false} = options
   const binary = await installedServer(version)
-  if (!binary) throw new Error(`no nats-server ${version} is installed: vitest's global set-up does that`)
-  // The name includes the process ID: clusters with equal names could join if one reuses a port of the other.
+  if (!binary) {
+    throw new Error(`no nats-server ${version} is installed: vitest's global set-up does that`)
+  }
+
+  // The name includes the process ID: clusters with equal names could join if one reuses a port of
+  // the other.
   const name = options.name ?? `t${process.pid}-${++count}`
   const folder = temporaryFolder(`${name}-`)
   const config = options.config === undefined ? undefined : join(folder, 'server.conf')
   if (config) await writeFile(config, options.config!)
+
   return {
     binary,
     name,
@@ -197,7 +220,9 @@ function controls(first: start.LocalServer, options: start.ServerOptions): TestS
 function isStopped(pid: number): boolean {
   const threads = `/proc/${pid}/task`
   const states = existsSync(threads)
-    ? readdirSync(threads).map((thread) => /\) (\w)/.exec(readFileSync(`${threads}/${thread}/stat`, 'utf8'))?.[1])
+    ? readdirSync(threads).map(
+        (thread) => /\) (\w)/.exec(readFileSync(`${threads}/${thread}/stat`, 'utf8'))?.[1],
+      )
     : [execFileSync('ps', ['-o', 'state=', '-p', `${pid}`], {encoding: 'utf8'}).trim()[0]]
   return states.every((state) => state === 'T')
 }

@@ -4,13 +4,14 @@ import {connectTo, until} from './client.ts'
 import {freePorts, startServer, type TestServer, type TestServerOptions} from './server.ts'
 
 /**
- * Servers with a system account, SYS, and an account with JetStream, APP. `nats` runs the program as a user of the
- * system account, `app` as one of APP, with all servers in NATS_URL.
+ * Servers with a system account, SYS, and an account with JetStream, APP. `nats` runs the program
+ * as a user of the system account, `app` as one of APP, with all servers in NATS_URL.
  */
 export type System = {servers: TestServer[]; url: string; appUrl: string; nats: Nats; app: Nats}
 
 /** Command lines that need a user of the system account. */
-export const SYSTEM = /^nats (audit |server (?!exec|install|run|check (?!meta|server))|top |traffic )/
+export const SYSTEM =
+  /^nats (audit |server (?!exec|install|run|check (?!meta|server))|top |traffic )/
 
 /** The users `sys` and `app`, with the password `p`. */
 export const ACCOUNTS = `
@@ -25,25 +26,35 @@ export type SystemOptions = {
   clusters?: {[name: string]: number}
   /** Prefix of the names of servers (default `N`). */
   prefix?: string
-  /** Version of servers: `{N3: '2.10'}`. JetStream may find no leader in a cluster with several versions. */
+  /**
+   * Version of servers: `{N3: '2.10'}`. JetStream may find no leader in a cluster with several
+   * versions.
+   */
   versions?: {[server: string]: TestServerOptions['version']}
   /** Added to the configuration of each server. */
   config?: (name: string) => string
 }
 
 /**
- * Starts clusters of servers N1, N2, …, numbered through all clusters, each with the tag `az:NAME`. The first cluster
- * has JetStream.
+ * Starts clusters of servers N1, N2, …, numbered through all clusters, each with the tag `az:NAME`.
+ * The first cluster has JetStream.
  */
 export async function startSystem(options: SystemOptions = {}): Promise<System> {
   const {clusters = {C1: 3}, prefix = 'N', versions = {}, config = () => ''} = options
-  const members = Object.entries(clusters).flatMap(([cluster, size]) => Array<string>(size).fill(cluster))
+  const members = Object.entries(clusters).flatMap(([cluster, size]) =>
+    Array<string>(size).fill(cluster),
+  )
   const ports = await freePorts(2 * members.length)
-  const routes = (cluster: string) => ports.slice(0, members.length).filter((_, i) => members[i] === cluster)
-  const gateways = (cluster: string) => ports.slice(members.length).filter((_, i) => members[i] === cluster)
+  const routes = (cluster: string) =>
+    ports.slice(0, members.length).filter((_, i) => members[i] === cluster)
+  const gateways = (cluster: string) =>
+    ports.slice(members.length).filter((_, i) => members[i] === cluster)
   const urls = (all: number[]) => all.map((port) => `"nats://127.0.0.1:${port}"`).join(', ')
   const names = Object.keys(clusters)
-  const remotes = names.map((cluster) => `{name: ${cluster}, urls: [${urls(gateways(cluster))}]}`).join(', ')
+  const remotes = names
+    .map((cluster) => `{name: ${cluster}, urls: [${urls(gateways(cluster))}]}`)
+    .join(', ')
+
   const servers = await Promise.all(
     members.map((cluster, i) => {
       const name = `${prefix}${i + 1}`
@@ -61,8 +72,10 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
       })
     }),
   )
+
   const as = (user: string) => servers.map(({url}) => url.replace('://', `://${user}:p@`)).join(',')
-  const [url, appUrl] = [as('sys'), as('app')]
+  const url = as('sys')
+  const appUrl = as('app')
   await formed(servers, url, appUrl)
   return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
 }
@@ -72,14 +85,23 @@ async function formed(servers: TestServer[], url: string, appUrl: string): Promi
   const sizes = new Map<string, number>()
   await askUntil(url, '$SYS.REQ.SERVER.PING', ({server, statsz}) => {
     sizes.set(server.id, statsz.active_servers)
-    return sizes.size === servers.length && [...sizes.values()].every((size) => size === servers.length)
+    return (
+      sizes.size === servers.length && [...sizes.values()].every((size) => size === servers.length)
+    )
   })
   await askUntil(appUrl, '$JS.API.INFO', ({error}) => error === undefined)
 }
 
-/** Repeats a request until a response is accepted. On a busy machine, it may respond to an earlier request. */
-// biome-ignore lint/suspicious/noExplicitAny: responses have many shapes
-async function askUntil(url: string, subject: string, accept: (response: any) => boolean): Promise<void> {
+/**
+ * Repeats a request until a response is accepted. On a busy machine, it may respond to an earlier
+ * request.
+ */
+async function askUntil(
+  url: string,
+  subject: string,
+  // biome-ignore lint/suspicious/noExplicitAny: responses have many shapes
+  accept: (response: any) => boolean,
+): Promise<void> {
   const {nc} = await connectTo(url)
   const reply = createInbox()
   let isDone = false
@@ -88,6 +110,7 @@ async function askUntil(url: string, subject: string, accept: (response: any) =>
       if (message.data.length > 0) isDone ||= accept(message.json())
     },
   })
+
   await until(async () => {
     nc.publish(subject, '', {reply})
     await nc.flush()

@@ -2,8 +2,8 @@ import {basename, dirname} from 'node:path'
 import {compareVersions, findCached} from '../../../src/lib/local-server/find.ts'
 
 /**
- * The server versions for tests: the series, the Debian suite that contains it, and a release for machines without
- * Debian packages. The newest is the default.
+ * The server versions for tests: the series, the Debian suite that contains it, and a release for
+ * machines without Debian packages. The newest is the default.
  */
 export const SERVERS = {
   '2.9': {series: '2.9', suite: 'bookworm', release: '2.9.25'},

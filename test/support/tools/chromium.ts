@@ -3,9 +3,13 @@ import {atEnd} from '../lifetime.ts'
 import {findProgram} from './packages.ts'
 
 /** Why no browser is available. */
-export const NO_CHROMIUM = 'no Chromium on this machine (CHROMIUM, PATH), and no root with apt to install it'
+export const NO_CHROMIUM =
+  'no Chromium on this machine (CHROMIUM, PATH), and no root with apt to install it'
 
-/** Finds a browser: $CHROMIUM, one on the PATH, or Debian's package. The headless shell starts twice as fast. */
+/**
+ * Finds a browser: $CHROMIUM, one on the PATH, or Debian's package. The headless shell starts twice
+ * as fast.
+ */
 export const findChromium = async (): Promise<string | undefined> =>
   process.env.CHROMIUM ||
   findProgram(

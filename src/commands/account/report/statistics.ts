@@ -13,7 +13,9 @@ const STATISTICS = {
 
 /** The usage of one server. */
 function rowsOf({server, data}: Answer) {
-  const [{sent, received, ...own} = conform({}, STATISTICS)] = conform(data.account_statz, [STATISTICS])
+  const [{sent, received, ...own} = conform({}, STATISTICS)] = conform(data.account_statz, [
+    STATISTICS,
+  ])
   const row = {
     server: server.name,
     host: server.host,
@@ -34,7 +36,8 @@ function rowsOf({server, data}: Answer) {
 type Row = ReturnType<typeof rowsOf>[number]
 
 /** The host, as in the Go client, unless the server listens on all addresses. */
-const shownServer = (name: string, {host}: Partial<Row>) => (host && !/^(0\.0\.0\.0|::)$/.test(host) ? host : name)
+const shownServer = (name: string, {host}: Partial<Row>) =>
+  host && !/^(0\.0\.0\.0|::)$/.test(host) ? host : name
 
 const COLUMNS: Columns<Row> = {
   server: ['Server', shownServer],
@@ -54,7 +57,8 @@ const COLUMNS: Columns<Row> = {
 export default class AccountReportStatistics extends ReportCommand {
   readonly impact = 'reads'
   static override summary = "Report an account's usage per server"
-  static override description = 'Servers without connections or leaf nodes of this account are omitted.'
+  static override description =
+    'Servers without connections or leaf nodes of this account are omitted.'
   static override aliases = ['account:report:stats', 'account:report:statsz']
   static override examples = examples('', '--csv')
   static override flags = viewFlags
@@ -75,7 +79,15 @@ export default class AccountReportStatistics extends ReportCommand {
         ...sum(servers, ['received_bytes', 'received_msgs', 'slow_consumers']),
       }),
       shorten: ['tags', 'server'],
-      drop: ['tags', 'version', 'cluster', 'slow_consumers', 'leafnodes', 'sent_bytes', 'received_bytes'],
+      drop: [
+        'tags',
+        'version',
+        'cluster',
+        'slow_consumers',
+        'leafnodes',
+        'sent_bytes',
+        'received_bytes',
+      ],
     })
     return this.report(flags, undefined, report)
   }

@@ -1,4 +1,9 @@
-import {accountContradictions, accountFlags, applyAccountFlags, UNLIMITED} from '../../../lib/auth/account-limits.ts'
+import {
+  accountContradictions,
+  accountFlags,
+  applyAccountFlags,
+  UNLIMITED,
+} from '../../../lib/auth/account-limits.ts'
 import {createAccount} from '../../../lib/auth/change.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
 import {chooseOperator, operatorFlag} from '../../../lib/auth/select.ts'
@@ -19,7 +24,10 @@ export default class AuthAccountAdd extends NatsCommand {
   static override args = {account: Args.string({description: 'Name of the account'})}
   static override flags = {
     operator: operatorFlag,
-    key: text('KEY', 'Public key of the operator to sign with (default: the first one with a stored seed)'),
+    key: text(
+      'KEY',
+      'Public key of the operator to sign with (default: the first one with a stored seed)',
+    ),
     ...withFallbacks(accountFlags, {
       connections: '-1',
       subscriptions: '-1',
@@ -28,7 +36,9 @@ export default class AuthAccountAdd extends NatsCommand {
       imports: '-1',
       exports: '-1',
     }),
-    defaults: Flags.boolean({summary: 'Do not prompt; unset limits are unlimited, and JetStream is off'}),
+    defaults: Flags.boolean({
+      summary: 'Do not prompt; unset limits are unlimited, and JetStream is off',
+    }),
   }
   static override contradictions = accountContradictions
 

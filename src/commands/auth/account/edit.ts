@@ -1,4 +1,8 @@
-import {accountContradictions, accountFlags, applyAccountFlags} from '../../../lib/auth/account-limits.ts'
+import {
+  accountContradictions,
+  accountFlags,
+  applyAccountFlags,
+} from '../../../lib/auth/account-limits.ts'
 import {changeAccount} from '../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'

@@ -26,14 +26,24 @@ export default class AuthAccountLs extends NatsCommand {
       system: isSystem(account),
     }))
 
-    if (flags.names) for (const {name} of result) this.log(name)
-    else if (result.length === 0) this.log('No Accounts found')
-    else {
+    if (flags.names) {
+      for (const {name} of result) this.log(name)
+    } else if (result.length === 0) {
+      this.log('No Accounts found')
+    } else {
       const yes = (value: boolean) => (value ? 'true' : '')
-      const rows = result.map((one) => [one.name, one.subject, one.users, yes(one.jetstream), yes(one.system)])
+      const rows = result.map((one) => [
+        one.name,
+        one.subject,
+        one.users,
+        yes(one.jetstream),
+        yes(one.system),
+      ])
+
       const head = ['Name', 'Subject', 'Users', 'JetStream', 'System']
       this.log(renderTable('Accounts', head, rows, {shorten: [1]}))
     }
+
     return result
   }
 }

@@ -8,7 +8,8 @@ import {Args, examples, override, text} from '../../../lib/flags/flags.ts'
 export default class AuthAccountQuery extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show an account as stored on the servers'
-  static override description = 'Needs a user of the system account, and servers with the NATS resolver.'
+  static override description =
+    'Needs a user of the system account, and servers with the NATS resolver.'
   static override aliases = ['pull']
   static override examples = examples('SHOP shop.jwt --context ACME-sys')
   static override args = {
@@ -23,9 +24,16 @@ export default class AuthAccountQuery extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthAccountQuery)
     const names = await serverNames(await this.servers())
-    const audience = {nc: await this.connect(), names, timeout: (await this.settings()).timeout.value}
+    const audience = {
+      nc: await this.connect(),
+      names,
+      timeout: (await this.settings()).timeout.value,
+    }
     const {operator} = flags
-    const wanted = operator === undefined ? args.account : (await chooseAccount(args.account, operator)).claims.sub
+    const wanted =
+      operator === undefined
+        ? args.account
+        : (await chooseAccount(args.account, operator)).claims.sub
 
     const {jwt, claims} = await query(audience, wanted)
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)

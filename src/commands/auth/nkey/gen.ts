@@ -1,5 +1,12 @@
 import {readInput, refuseExisting, writeNew} from '../../../lib/auth/files.ts'
-import {getSeed, KEY_KINDS, type KeyKind, keyFromEntropy, newKey, vanityKey} from '../../../lib/auth/nkeys.ts'
+import {
+  getSeed,
+  KEY_KINDS,
+  type KeyKind,
+  keyFromEntropy,
+  newKey,
+  vanityKey,
+} from '../../../lib/auth/nkeys.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, Flags, override, text} from '../../../lib/flags/flags.ts'
 
@@ -10,7 +17,11 @@ export default class AuthNkeyGen extends NatsCommand {
     'Prints the secret seed, or writes it to a private file. A curve key (x25519) encrypts and decrypts files; the other keys sign.'
   static override examples = examples('user --output user.nk --public', 'account --vanity ME')
   static override args = {
-    type: Args.string({required: true, options: Object.keys(KEY_KINDS), description: 'Type of the key'}),
+    type: Args.string({
+      required: true,
+      options: Object.keys(KEY_KINDS),
+      description: 'Type of the key',
+    }),
   }
   static override flags = {
     public: Flags.boolean({summary: 'Print the public key as well'}),
@@ -36,7 +47,8 @@ export default class AuthNkeyGen extends NatsCommand {
         : vanity !== undefined
           ? await vanityKey(type, vanity, this.interrupt)
           : newKey(type)
-    const [seed, publicKey] = [getSeed(key), key.getPublicKey()]
+    const seed = getSeed(key)
+    const publicKey = key.getPublicKey()
     key.clear()
     if (output !== undefined) writeNew(output, `${seed}\n`, force)
 

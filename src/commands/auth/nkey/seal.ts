@@ -12,13 +12,17 @@ export default class AuthNkeySeal extends NatsCommand {
   static override args = {
     file: Args.string({required: true, description: 'File to encrypt; - for stdin'}),
     key: Args.string({required: true, description: 'File with your curve seed'}),
-    recipient: Args.string({required: true, description: 'Public key of the recipient, or a file with it'}),
+    recipient: Args.string({
+      required: true,
+      description: 'Public key of the recipient, or a file with it',
+    }),
   }
   static override flags = sealFlags
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeySeal)
-    const [key, recipient] = [await readKey(args.key), await readPublicKey(args.recipient)]
+    const key = await readKey(args.key)
+    const recipient = await readPublicKey(args.recipient)
 
     const sealed = Buffer.from(seal(await readInput(args.file, this.interrupt), key, recipient))
 

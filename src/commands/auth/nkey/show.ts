@@ -8,7 +8,10 @@ export default class AuthNkeyShow extends NatsCommand {
   static override summary = 'Show the public key of an NKEY'
   static override examples = examples('my.nk')
   static override args = {
-    key: Args.string({required: true, description: 'File with the seed, or with credentials; - for stdin'}),
+    key: Args.string({
+      required: true,
+      description: 'File with the seed, or with credentials; - for stdin',
+    }),
   }
 
   async run() {

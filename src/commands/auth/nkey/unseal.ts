@@ -12,13 +12,17 @@ export default class AuthNkeyUnseal extends NatsCommand {
   static override args = {
     file: Args.string({required: true, description: 'Sealed file; - for stdin'}),
     key: Args.string({required: true, description: 'File with your curve seed'}),
-    sender: Args.string({required: true, description: 'Public key of the sender, or a file with it'}),
+    sender: Args.string({
+      required: true,
+      description: 'Public key of the sender, or a file with it',
+    }),
   }
   static override flags = sealFlags
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeyUnseal)
-    const [key, sender] = [await readKey(args.key), await readPublicKey(args.sender)]
+    const key = await readKey(args.key)
+    const sender = await readPublicKey(args.sender)
     const sealed = await readInput(args.file, this.interrupt)
 
     const data = unseal(flags.b64 ? fromBase64(sealed) : sealed, key, sender)
@@ -27,7 +31,9 @@ export default class AuthNkeyUnseal extends NatsCommand {
     else this.log(data)
     return {
       sender: sender.getPublicKey(),
-      ...(flags.output === undefined ? {data: Buffer.from(data).toString('base64')} : {file: flags.output}),
+      ...(flags.output === undefined
+        ? {data: Buffer.from(data).toString('base64')}
+        : {file: flags.output}),
     }
   }
 }

@@ -12,7 +12,10 @@ export default class AuthNkeyVerify extends NatsCommand {
   static override args = {
     file: Args.string({required: true, description: 'File that was signed; - for stdin'}),
     signature: Args.string({required: true, description: 'File with the signature'}),
-    key: Args.string({required: true, description: 'Public key of the signer, or a file with it or its seed'}),
+    key: Args.string({
+      required: true,
+      description: 'Public key of the signer, or a file with it or its seed',
+    }),
   }
 
   async run() {

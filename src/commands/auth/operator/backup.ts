@@ -33,17 +33,18 @@ export default class AuthOperatorBackup extends NatsCommand {
     writeNew(args.output, createBackup(operator, key), canReplace)
 
     this.log(`Wrote backup for ${operator.name} to ${args.output}`)
-    if (!key)
+    if (!key) {
       this.log(
         "\nWARNING: The output file is unencrypted and contains secrets,\nconsider encrypting it with --key, or 'nats auth nkey seal'",
       )
+    }
     return {name: operator.name, file: args.output, encrypted: key !== undefined}
   }
 }
 
 /**
- * Whether a file is an earlier backup, because scripts write to the same file each time. An encrypted one counts as a
- * backup of this operator: it may be for an older key.
+ * Whether a file is an earlier backup, because scripts write to the same file each time. An
+ * encrypted one counts as a backup of this operator: it may be for an older key.
  */
 function isReplaceable(file: string, {claims}: Operator): boolean {
   if (!statIfExists(file)?.isFile()) return true

@@ -19,7 +19,9 @@ export default class AuthOperatorEdit extends NatsCommand {
     const {args, flags} = await this.parse(AuthOperatorEdit)
     const operator = await chooseOperator(args.name)
 
-    const changed = await changeOperator(operator, (nats) => applyOperatorFlags(nats, flags, flags['no-tags']))
+    const changed = await changeOperator(operator, (nats) =>
+      applyOperatorFlags(nats, flags, flags['no-tags']),
+    )
 
     this.log(renderOperator(changed))
     return storedOperator(changed)

@@ -25,12 +25,16 @@ export default class AuthOperatorImport extends NatsCommand {
     const keys = await Promise.all((args.key ?? []).map((name) => readKey(name)))
     const known = [claims.sub, ...(claims.nats.signing_keys ?? [])]
     const foreignKey = keys.find((key) => !known.includes(key.getPublicKey()))
-    if (foreignKey) throw new UsageError(`${foreignKey.getPublicKey()} is not a key of this operator`)
+    if (foreignKey) {
+      throw new UsageError(`${foreignKey.getPublicKey()} is not a key of this operator`)
+    }
 
     const operator = await addOperator({name: claims.name ?? claims.sub, jwt, accounts: [], keys})
 
     const missing = known.filter((key) => !keys.some((given) => given.getPublicKey() === key))
-    if (missing.length > 0) this.notice(`no seed was given for ${missing.join(', ')}: these keys cannot sign here`)
+    if (missing.length > 0) {
+      this.notice(`no seed was given for ${missing.join(', ')}: these keys cannot sign here`)
+    }
     this.log(renderOperator(operator))
     return storedOperator(operator)
   }

@@ -29,9 +29,11 @@ export default class AuthOperatorList extends NatsCommand {
       }
     })
 
-    if (flags.names) for (const {name} of result) this.log(name)
-    else if (result.length === 0) this.log('No Operators found')
-    else {
+    if (flags.names) {
+      for (const {name} of result) this.log(name)
+    } else if (result.length === 0) {
+      this.log('No Operators found')
+    } else {
       const rows = result.map((one) => [
         one.selected ? `${one.name}*` : one.name,
         one.subject,
@@ -39,9 +41,11 @@ export default class AuthOperatorList extends NatsCommand {
         one.account_server,
         one.signing_keys,
       ])
+
       const head = ['Name', 'Subject', 'Accounts', 'Account Server', 'Signing Keys']
       this.log(renderTable('Operators', head, rows, {shorten: [3, 1], drop: [3]}))
     }
+
     return result
   }
 }

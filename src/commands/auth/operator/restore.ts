@@ -8,23 +8,32 @@ import {Args, examples, text} from '../../../lib/flags/flags.ts'
 export default class AuthOperatorRestore extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Restore an operator from a backup'
-  static override description = 'The exit code is 8 if the operator exists. The name comes from the JWT in the backup.'
+  static override description =
+    'The exit code is 8 if the operator exists. The name comes from the JWT in the backup.'
   static override examples = examples('GONE gone.backup')
   static override args = {
     name: Args.string({required: true, description: 'Operator to restore'}),
-    input: Args.string({required: true, description: 'File written by `nats auth operator backup`'}),
+    input: Args.string({
+      required: true,
+      description: 'File written by `nats auth operator backup`',
+    }),
   }
   static override flags = {key: text('FILE', 'Curve key to decrypt the backup with')}
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorRestore)
     const key = flags.key === undefined ? undefined : await readKey(flags.key)
-    const backup = readBackup(await readInput(args.input, this.interrupt, MAX_BACKUP_SIZE), shownFile(args.input), key)
+    const backup = readBackup(
+      await readInput(args.input, this.interrupt, MAX_BACKUP_SIZE),
+      shownFile(args.input),
+      key,
+    )
 
     const operator = await addOperator(backup)
 
-    if (args.name !== operator.name)
+    if (args.name !== operator.name) {
       this.notice(`the backup is of operator "${operator.name}", and restored under that name`)
+    }
     this.log(renderOperator(operator))
     return storedOperator(operator)
   }

@@ -9,14 +9,18 @@ export default class AuthOperatorSelect extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Select the default operator'
   static override examples = examples('ACME')
-  static override args = {name: Args.string({description: 'Operator to select (default: choose from a list)'})}
+  static override args = {
+    name: Args.string({description: 'Operator to select (default: choose from a list)'}),
+  }
 
   async run() {
     const {args} = await this.parse(AuthOperatorSelect)
     const names = operators().map(({name}) => name)
     const choose = args.name === undefined && names.length > 1 && isInputTerminal()
 
-    const {name} = await chooseOperator(choose ? await pickName('Which operator?', names) : args.name)
+    const {name} = await chooseOperator(
+      choose ? await pickName('Which operator?', names) : args.name,
+    )
     selectOperator(name)
 
     this.log(`Selected operator "${name}" as default`)

@@ -22,7 +22,10 @@ export default class AuthUserAdd extends AccountCommand {
     'bob SHOP --credential bob.creds --defaults',
     'eve SHOP --pub-allow "orders.>" --sub-allow "_INBOX.>" --connection ws',
   )
-  static override args = {name: Args.string({required: true, description: 'Name of the user'}), account: accountArg}
+  static override args = {
+    name: Args.string({required: true, description: 'Name of the user'}),
+    account: accountArg,
+  }
   static override flags = {
     operator: operatorFlag,
     key: text('ROLE', 'Role of the user: its name, or its public key'),
@@ -30,23 +33,31 @@ export default class AuthUserAdd extends AccountCommand {
     tags: tagFlag('Tag of the user'),
     credential: text('FILE', 'Write a credentials file'),
     force: override('Replace the file of --credential'),
-    defaults: Flags.boolean({summary: 'Do not prompt; everything not restricted by a flag is allowed'}),
+    defaults: Flags.boolean({
+      summary: 'Do not prompt; everything not restricted by a flag is allowed',
+    }),
   }
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserAdd)
     const role = flags.key === undefined ? undefined : findRole(account, flags.key)
-    if (role?.template && isLimiting(flags))
+    if (role?.template && isLimiting(flags)) {
       throw new UsageError(
         `the role ${role.role} sets the permissions, so no other permission flag is allowed`,
         'leave out --key, or the other flags',
       )
+    }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
     const asked = role || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
     const limits = role?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
     if (!role?.template) applyUserFlags(limits, {...flags, ...asked})
 
-    const user = await createUser(account, args.name, {...limits, ...withTags([], flags.tags)}, role?.key)
+    const user = await createUser(
+      account,
+      args.name,
+      {...limits, ...withTags([], flags.tags)},
+      role?.key,
+    )
     if (flags.credential !== undefined) writeCredentials(flags.credential, user, flags)
 
     this.log(renderUser(user))
@@ -56,6 +67,8 @@ export default class AuthUserAdd extends AccountCommand {
 
 async function askSubjects() {
   const ask = async (what: string) =>
-    (await askText(`Subjects to ${what}, separated by spaces (empty: all)`, '--defaults')).split(/\s+/).filter(Boolean)
+    (await askText(`Subjects to ${what}, separated by spaces (empty: all)`, '--defaults'))
+      .split(/\s+/)
+      .filter(Boolean)
   return {'pub-allow': await ask('publish to'), 'sub-allow': await ask('subscribe to')}
 }

@@ -10,13 +10,19 @@ import {Args, duration, examples, override} from '../../../lib/flags/flags.ts'
 export default class AuthUserCredential extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Write a credentials file for a user'
-  static override description = 'Clients authenticate with this private file: `nats --creds FILE`, or in a context.'
+  static override description =
+    'Clients authenticate with this private file: `nats --creds FILE`, or in a context.'
   static override aliases = ['cred', 'creds']
   static override examples = examples('visitor.creds alice SHOP --expire 8h')
-  static override args = {file: Args.string({required: true, description: 'File to write'}), ...userArgs}
+  static override args = {
+    file: Args.string({required: true, description: 'File to write'}),
+    ...userArgs,
+  }
   static override flags = {
     operator: operatorFlag,
-    expire: duration({summary: 'How long these credentials are valid (default: as long as the user)'}),
+    expire: duration({
+      summary: 'How long these credentials are valid (default: as long as the user)',
+    }),
     force: override('Replace an existing file'),
   }
 
@@ -24,19 +30,28 @@ export default class AuthUserCredential extends NatsCommand {
     const {args, flags} = await this.parse(AuthUserCredential)
     const {expire} = flags
     if (expire === 0) throw new UsageError('--expire: these credentials would expire at once')
+
     const chosen = await chooseUser(args, flags.operator)
     const {name, account, claims} = chosen
-    if (isRevoked(chosen))
+    if (isRevoked(chosen)) {
       throw new CliError(`the credentials of user ${name} are revoked`, {
         hint: `to allow the user again: nats auth user edit ${name} ${account.name} --credential FILE`,
       })
-    if (expire === undefined && Number(claims.exp ?? Infinity) * 1000 <= Date.now())
-      throw new CliError(`user ${name} expired at ${shownTime(claims.exp)}`, {hint: 'set another expiry: --expire 8h'})
+    }
+    if (expire === undefined && Number(claims.exp ?? Infinity) * 1000 <= Date.now()) {
+      throw new CliError(`user ${name} expired at ${shownTime(claims.exp)}`, {
+        hint: 'set another expiry: --expire 8h',
+      })
+    }
+
     // The user is signed again if the account no longer has the key that signed it.
     const user = await changeUser(chosen, () => {})
     const until = expire === undefined ? undefined : Math.ceil((Date.now() + expire) / 1000)
 
-    writeCredentials(args.file, user, {...flags, jwt: until === undefined ? undefined : userJwtUntil(user, until)})
+    writeCredentials(args.file, user, {
+      ...flags,
+      jwt: until === undefined ? undefined : userJwtUntil(user, until),
+    })
 
     const valid = until === undefined ? '' : `, valid until ${shownTime(until)}`
     this.log(`Wrote credential for ${user.name} to ${args.file}${valid}`)

@@ -30,16 +30,19 @@ export default class AuthUserEdit extends NatsCommand {
     const {args, flags} = await this.parse(AuthUserEdit)
     const user = await chooseUser(args, flags.operator)
     const role = findUserRole(user)
-    if (role && (isLimiting(flags) || flags['clear-permissions']))
+    if (role && (isLimiting(flags) || flags['clear-permissions'])) {
       throw new UsageError(
         `the permissions of user ${user.name} come from the role ${role.role}`,
         'create a user without --key, or another role',
       )
+    }
 
     const changed = await changeUser(user, (nats) => {
       if (flags['clear-permissions']) Object.assign(nats, {pub: {}, sub: {}})
       if (!role) applyUserFlags(nats, flags)
-      if (flags.tags || flags['no-tags']) Object.assign(nats, withTags(nats.tags, flags.tags, flags['no-tags']))
+      if (flags.tags || flags['no-tags']) {
+        Object.assign(nats, withTags(nats.tags, flags.tags, flags['no-tags']))
+      }
     })
     if (flags.credential !== undefined) writeCredentials(flags.credential, changed, {force: true})
 

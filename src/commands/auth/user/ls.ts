@@ -34,9 +34,11 @@ export default class AuthUserLs extends AccountCommand {
       }
     })
 
-    if (flags.names) for (const {name} of result) this.log(name)
-    else if (result.length === 0) this.log('No users found')
-    else {
+    if (flags.names) {
+      for (const {name} of result) this.log(name)
+    } else if (result.length === 0) {
+      this.log('No users found')
+    } else {
       const tick = (value: boolean) => (value ? '✓' : '')
       const rows = result.map((user) => [
         user.name,
@@ -46,9 +48,17 @@ export default class AuthUserLs extends AccountCommand {
         tick(user.subscribe_restricted),
         user.subscriptions === -1 ? 'Unlimited' : number(user.subscriptions),
       ])
+
       const head = ['Name', 'Subject', 'Scoped', 'Pub Perms', 'Sub Perms', 'Max Subscriptions']
-      this.log(renderTable(`Users in account ${account.name}`, head, rows, {right: [5], shorten: [1], drop: [5]}))
+      this.log(
+        renderTable(`Users in account ${account.name}`, head, rows, {
+          right: [5],
+          shorten: [1],
+          drop: [5],
+        }),
+      )
     }
+
     return result
   }
 }

@@ -25,21 +25,40 @@ export default class AuthUserRm extends AccountCommand {
     const isKey = flags.revoke && args.name !== undefined && kindOfKey(args.name) === 'user'
     const isUnknown = isKey && !listUsers(account).some(({claims}) => claims.sub === args.name)
     const user = isUnknown ? undefined : await chooseUser(args, flags.operator)
-    const [name, key] = [user?.name ?? args.name!, user?.claims.sub ?? args.name!]
-    const result = {name, public_key: key, removed: user !== undefined, revoked: flags.revoke ?? false}
-    const also = flags.revoke ? ', and revoke it' : ''
-    const effect = user ? `remove user ${name} of account ${account.name}${also}` : `revoke user ${name}`
-    if (flags['dry-run']) return this.preview(effect, result)
-    await this.confirm(user ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`, flags)
+    const name = user?.name ?? args.name!
+    const key = user?.claims.sub ?? args.name!
 
-    if (flags.revoke)
+    const result = {
+      name,
+      public_key: key,
+      removed: user !== undefined,
+      revoked: flags.revoke ?? false,
+    }
+
+    const also = flags.revoke ? ', and revoke it' : ''
+    const effect = user
+      ? `remove user ${name} of account ${account.name}${also}`
+      : `revoke user ${name}`
+    if (flags['dry-run']) return this.preview(effect, result)
+
+    await this.confirm(
+      user ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
+      flags,
+    )
+
+    if (flags.revoke) {
       await changeAccount(account, ({nats}) => {
         nats.revocations = {...nats.revocations, [key]: Math.floor(Date.now() / 1000)}
       })
+    }
+
     if (user) await removeUser(user)
 
     this.log(user ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
-    if (flags.revoke) this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
+    if (flags.revoke) {
+      this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
+    }
+
     return result
   }
 }

@@ -15,12 +15,16 @@ export default class ServerAccountInfo extends NatsCommand {
     'Shows its mappings, imports and exports. The numbers of connections and subscriptions are those of one server, selected by --host.'
   static override aliases = ['server:account:i']
   static override examples = examples('APP', 'APP --json')
-  static override args = {account: Args.string({required: true, description: 'Name or public key of the account'})}
+  static override args = {
+    account: Args.string({required: true, description: 'Name or public key of the account'}),
+  }
   static override flags = {host: selection.host, archive}
 
   async run() {
     const {args, flags} = await this.parse(ServerAccountInfo)
-    const found = await readAccount(await this.servers(flags.archive), args.account, {name: flags.host})
+    const found = await readAccount(await this.servers(flags.archive), args.account, {
+      name: flags.host,
+    })
 
     this.log(() => renderAccount(found))
     return found.account as Account
@@ -34,7 +38,11 @@ const IMPORT = {
   share: false,
   tracking: false,
 }
-const EXPORT = {...texts('subject', 'type', 'response_type'), token_req: false, approved_accounts: ['']}
+const EXPORT = {
+  ...texts('subject', 'type', 'response_type'),
+  token_req: false,
+  approved_accounts: [''],
+}
 const ACCOUNT = {
   ...texts('account_name', 'update_time', 'issuer_key', 'name_tag'),
   ...integers('client_connections', 'leafnode_connections', 'subscriptions'),
@@ -47,26 +55,41 @@ const ACCOUNT = {
 }
 
 /**
- * Returns the response of the first server by name, preferably one with JetStream: others report that the account has
- * none.
+ * Returns the response of the first server by name, preferably one with JetStream: others report
+ * that the account has none.
  */
 async function readAccount(servers: Servers, name: string, select: ServerSelection = {}) {
   const question = {kind: 'ACCOUNTZ', options: {account: name}, select} as const
   const {answers} = await collectAnswers(servers, question).catch((error) => {
-    throw /does not exist/i.test(error.message) ? new NotFoundError(`account ${name} does not exist`) : error
+    throw /does not exist/i.test(error.message)
+      ? new NotFoundError(`account ${name} does not exist`)
+      : error
   })
+
   const found = answers.map(({data, server}) => {
     const account = conform(data.account_detail, ACCOUNT)
-    return {account, server: server.name, isSystem: data.system_account === account.account_name, now: server.time}
+    return {
+      account,
+      server: server.name,
+      isSystem: data.system_account === account.account_name,
+      now: server.time,
+    }
   })
+
   found.sort(
     (a, b) =>
-      Number(b.account.jetstream_enabled) - Number(a.account.jetstream_enabled) || (a.server < b.server ? -1 : 1),
+      Number(b.account.jetstream_enabled) - Number(a.account.jetstream_enabled) ||
+      (a.server < b.server ? -1 : 1),
   )
   return found[0]!
 }
 
-function renderAccount({account, server, isSystem, now}: Awaited<ReturnType<typeof readAccount>>): string {
+function renderAccount({
+  account,
+  server,
+  isSystem,
+  now,
+}: Awaited<ReturnType<typeof readAccount>>): string {
   const {mappings, imports, exports} = account
   return renderRecord(
     `Account information for account ${account.account_name}`,
@@ -77,7 +100,10 @@ function renderAccount({account, server, isSystem, now}: Awaited<ReturnType<type
           ['Complete', account.complete],
           ['Expired', account.expired],
           ['System Account', isSystem],
-          ['Updated', `${localTime(account.update_time)} (${age(account.update_time, Date.parse(now))} ago)`],
+          [
+            'Updated',
+            `${localTime(account.update_time)} (${age(account.update_time, Date.parse(now))} ago)`,
+          ],
           ['JetStream', account.jetstream_enabled],
           ['Issuer', account.issuer_key || undefined],
           ['Tag', account.name_tag || undefined],
@@ -91,7 +117,10 @@ function renderAccount({account, server, isSystem, now}: Awaited<ReturnType<type
           ['Subscriptions', number(account.subscriptions)],
         ] as Row[],
       },
-      {title: 'Mappings', rows: blocks(Object.entries(conformEach(mappings, [DESTINATION])).map(mapping))},
+      {
+        title: 'Mappings',
+        rows: blocks(Object.entries(conformEach(mappings, [DESTINATION])).map(mapping)),
+      },
       {title: 'Imports', rows: blocks(imports.map(imported))},
       {title: 'Exports', rows: blocks(exports.map(exported))},
     ].filter(({rows}) => rows.length > 0),
@@ -99,27 +128,49 @@ function renderAccount({account, server, isSystem, now}: Awaited<ReturnType<type
 }
 
 /** Joins rows with empty lines between them. */
-const blocks = (all: Row[][]): (Row | null)[] => all.flatMap((rows, i) => (i === 0 ? rows : [null, ...rows]))
+const blocks = (all: Row[][]): (Row | null)[] =>
+  all.flatMap((rows, i) => (i === 0 ? rows : [null, ...rows]))
 
 const mapping = ([source, destinations]: [string, (typeof DESTINATION)[]]): Row[] => [
   ['Subject', source],
   [
     'Destination',
     destinations.map(({subject, weight, cluster}) =>
-      [subject, ...(weight === 100 ? [] : [`${weight} %`]), ...(cluster ? [`in cluster ${cluster}`] : [])].join(', '),
+      [
+        subject,
+        ...(weight === 100 ? [] : [`${weight} %`]),
+        ...(cluster ? [`in cluster ${cluster}`] : []),
+      ].join(', '),
     ),
   ],
 ]
 
-const imported = ({subject, account, local_subject: local, type, invalid, share, tracking}: typeof IMPORT): Row[] => [
-  ['Subject', `${local && local !== subject ? `${local} from subject ${subject}` : subject} in account ${account}`],
+const imported = ({
+  subject,
+  account,
+  local_subject: local,
+  type,
+  invalid,
+  share,
+  tracking,
+}: typeof IMPORT): Row[] => [
+  [
+    'Subject',
+    `${local && local !== subject ? `${local} from subject ${subject}` : subject} in account ${account}`,
+  ],
   ['Type', type],
   ['Sharing', share],
   ['Tracking', tracking],
   ['Invalid', invalid || undefined],
 ]
 
-const exported = ({subject, type, token_req, response_type, approved_accounts}: typeof EXPORT): Row[] => [
+const exported = ({
+  subject,
+  type,
+  token_req,
+  response_type,
+  approved_accounts,
+}: typeof EXPORT): Row[] => [
   ['Subject', subject],
   ['Type', type],
   ['Tokens Required', token_req],

@@ -18,7 +18,9 @@ export default class ServerAccountPurge extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete all JetStream data of an account'
   static override examples = examples('OLD --force')
-  static override args = {account: Args.string({required: true, description: 'Name or public key of the account'})}
+  static override args = {
+    account: Args.string({required: true, description: 'Name or public key of the account'}),
+  }
   static override flags = confirmation
 
   /** `streams` is the number of deleted streams. */
@@ -26,6 +28,7 @@ export default class ServerAccountPurge extends NatsCommand {
     const {args, flags} = await this.parse(ServerAccountPurge)
     const {account} = args
     if (!isName(account)) throw new UsageError(`${quote(account)} is not a valid account name`)
+
     refuseForeignApi(await this.settings())
     const servers = await this.servers()
     const id = await accountId(servers, account)
@@ -34,8 +37,14 @@ export default class ServerAccountPurge extends NatsCommand {
       [...streams.values()].reduce<Integer>((sum, one) => plus(sum, one[field]), 0)
     const content = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
     const data = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${content}`
-    if (flags['dry-run']) return this.preview(`delete ${data}`, {account, initiated: true, streams: streams.size})
-    const announcement = await this.confirmChange({effect: `delete ${data}`, streams: [ALL_STREAMS]}, flags)
+    if (flags['dry-run']) {
+      return this.preview(`delete ${data}`, {account, initiated: true, streams: streams.size})
+    }
+
+    const announcement = await this.confirmChange(
+      {effect: `delete ${data}`, streams: [ALL_STREAMS]},
+      flags,
+    )
 
     const api = await this.jetstream()
     await purgeAccount(api, id, announcement)
@@ -45,20 +54,27 @@ export default class ServerAccountPurge extends NatsCommand {
     })
 
     const result = {account, initiated: true, streams: streams.size - left}
-    if (left > 0)
+    if (left > 0) {
       throw new CliError(`${counted(left, 'stream')} of account ${account} are not deleted yet`, {
         exitCode: ExitCode.Timeout,
         hint: 'the servers continue to delete them; raise --timeout to wait longer',
         result,
       })
+    }
+
     if (streams.size === 0) this.log('It had no streams')
     else this.log(`Deleted ${counted(streams.size, 'stream')} of account ${account}`)
+
     this.reportDeletion(`Deleted ${data}`)
     return result
   }
 }
 
-/** Waits until nothing is left, or for a time (ms). @returns the number left */
+/**
+ * Waits until nothing is left, or for a time (ms).
+ *
+ * @returns the number left
+ */
 async function leftAfter(timeout: number, count: () => Promise<number>): Promise<number> {
   const end = performance.now() + timeout
   for (;;) {
@@ -79,12 +95,21 @@ const STREAMS = {stream_detail: [{name: '', state: {messages: 0, bytes: 0} as Co
  * @throws CliError if there are several meta leaders
  */
 async function streamsOfAccount(servers: Servers, account: string, expect?: number) {
-  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: {account, streams: true}, expect})
+  const {answers} = await collectAnswers(servers, {
+    kind: 'JSZ',
+    options: {account, streams: true},
+    expect,
+  })
   findMetaGroup(answers)
+
   const streams = new Map<string, Content>()
-  for (const {data} of answers)
-    for (const {stream_detail} of conform(data.account_details, [STREAMS]))
-      for (const {name, state} of stream_detail)
+  for (const {data} of answers) {
+    for (const {stream_detail} of conform(data.account_details, [STREAMS])) {
+      for (const {name, state} of stream_detail) {
         if (state.bytes >= (streams.get(name)?.bytes ?? 0)) streams.set(name, state)
+      }
+    }
+  }
+
   return {streams, answered: answers.length}
 }

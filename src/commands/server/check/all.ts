@@ -26,6 +26,11 @@ export default class ServerCheckAll extends CheckCommand {
 
     const level = findWorstLevel(results.flatMap(({statuses}) => statuses))
     const {format = 'text', outfile, namespace} = flags
-    return this.report(summarizeResults(results), level, {format, outfile}, renderSummaryAs(results, namespace))
+    return this.report(
+      summarizeResults(results),
+      level,
+      {format, outfile},
+      renderSummaryAs(results, namespace),
+    )
   }
 }

@@ -5,5 +5,7 @@ import {examples} from '../../../lib/flags/flags.ts'
 export default class ServerCheckCredential extends createCheckCommand(credential) {
   readonly impact = 'reads'
   static override summary = 'Check when credentials expire'
-  static override examples = examples('--credential prod.creds --validity-warn 30d --validity-critical 7d')
+  static override examples = examples(
+    '--credential prod.creds --validity-warn 30d --validity-critical 7d',
+  )
 }

@@ -7,5 +7,8 @@ export default class ServerCheckDeadLetters extends createCheckCommand(deadLette
   static override summary = 'Check the number of dead letters'
   static override description =
     'Counts the messages that consumers gave up on, and that nobody has replayed or dropped since. Critical if no stream keeps them: see `nats dead-letters setup`.'
-  static override examples = examples('--letters-warn 1 --letters-critical 100', '--stream ORDERS --letters-critical 1')
+  static override examples = examples(
+    '--letters-warn 1 --letters-critical 100',
+    '--stream ORDERS --letters-critical 1',
+  )
 }

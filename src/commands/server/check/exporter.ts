@@ -20,7 +20,11 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
   )
   static override flags = withFallbacks(
     {
-      config: Flags.string({required: true, helpValue: 'FILE', summary: 'YAML file with the checks'}),
+      config: Flags.string({
+        required: true,
+        helpValue: 'FILE',
+        summary: 'YAML file with the checks',
+      }),
       port: port({summary: 'Port to listen on, 0 for a free one'}),
       host: text('HOST', 'Address to listen on'),
       'https-key': text('FILE', 'Private key for HTTPS (PEM)'),
@@ -33,8 +37,8 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
   )
 
   /**
-   * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in monitoring, 2 means
-   * critical.
+   * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in
+   * monitoring, 2 means critical.
    */
   protected override toExitCode({exitCode}: Described): number {
     return exitCode === ExitCode.Usage ? CODES.unknown : exitCode
@@ -42,9 +46,21 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
 
   async run() {
     const {flags} = await this.parse(ServerCheckExporter)
-    const {port = 8080, host, format = 'text', namespace, outfile, 'https-key': key, 'https-certificate': cert} = flags
-    if ((key === undefined) !== (cert === undefined))
-      throw new UsageError('--https-key and --https-certificate only work together', 'give both, or none')
+    const {
+      port = 8080,
+      host,
+      format = 'text',
+      namespace,
+      outfile,
+      'https-key': key,
+      'https-certificate': cert,
+    } = flags
+    if ((key === undefined) !== (cert === undefined)) {
+      throw new UsageError(
+        '--https-key and --https-certificate only work together',
+        'give both, or none',
+      )
+    }
 
     const exporter = await startExporter({
       port,
@@ -55,9 +71,11 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
       load: () => readChecks(flags.config, (context) => this.loadSettings(context)),
       log: this.warn,
     })
+
     const {url} = exporter
     if (outfile === undefined) this.log(url)
     else writeOutfile(outfile, url)
+
     this.emit({url})
 
     await new Promise<void>((resolve) => {

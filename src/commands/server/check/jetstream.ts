@@ -5,5 +5,7 @@ export default class ServerCheckJetStream extends createCheckCommand(jetstream) 
   readonly impact = 'reads'
   static override summary = "Check an account's JetStream usage"
   static override aliases = ['server:check:js']
-  static override examples = ['<%= config.bin %> <%= command.id %> --store-warn 60 --store-critical 80']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --store-warn 60 --store-critical 80',
+  ]
 }

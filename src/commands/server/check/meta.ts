@@ -7,5 +7,7 @@ export default class ServerCheckMeta extends createCheckCommand(meta) {
   static override aliases = ['server:check:raft']
   static override description =
     'Requires the system account. If several clusters share that account, such as a hub and its leaf nodes, choose one with `--js-domain`.'
-  static override examples = ['<%= config.bin %> <%= command.id %> --expect 3 --lag-critical 100 --seen-critical 10s']
+  static override examples = [
+    '<%= config.bin %> <%= command.id %> --expect 3 --lag-critical 100 --seen-critical 10s',
+  ]
 }

@@ -7,5 +7,7 @@ export default class ServerCheckServer extends createCheckCommand(server) {
   static override summary = 'Check a server'
   static override description =
     'Checks load, connections, uptime, security settings and certificates. Requires the system account.'
-  static override examples = examples('--name n1 --cpu-warn 200 --cpu-critical 400 --mem-critical 4GiB --js-required')
+  static override examples = examples(
+    '--name n1 --cpu-warn 200 --cpu-critical 400 --mem-critical 4GiB --js-required',
+  )
 }

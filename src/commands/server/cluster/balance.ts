@@ -2,7 +2,13 @@ import {CliError, UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {duration, durationArg, examples, Flags, force, text} from '../../../lib/flags/flags.ts'
 import {counted, goDuration} from '../../../lib/output/human.ts'
-import {type BalancePlan, balance, closings, describePlans, planBalancing} from '../../../lib/server/balance.ts'
+import {
+  type BalancePlan,
+  balance,
+  closings,
+  describePlans,
+  planBalancing,
+} from '../../../lib/server/balance.ts'
 import {complete, noSuchServer} from '../../../lib/system/servers.ts'
 
 const TWO_MINUTES = 120_000
@@ -13,14 +19,19 @@ export default class ServerClusterBalance extends NatsCommand {
   static override description =
     'Closes connections on each server that has over 10 % more than the mean of its cluster, starting with those idle longest. Their clients reconnect to other servers; those that return to the same server are disconnected once more.'
   static override examples = examples('10s --force', '--cluster C1 --idle 1s --force')
-  static override args = {duration: durationArg({description: 'Time over which connections are closed (default 2m)'})}
+  static override args = {
+    duration: durationArg({description: 'Time over which connections are closed (default 2m)'}),
+  }
   static override flags = {
     'server-name': text('NAME', 'Close only connections of this server'),
     // Do not accept an empty name, which would select all clusters.
     cluster: text('NAME', 'Only servers in this cluster'),
     idle: duration({summary: 'Close only connections that were idle for this time'}),
     account: text('NAME', 'Only connections of this account'),
-    subject: text('SUBJECT', 'Only connections with a subscription to this subject; needs --account'),
+    subject: text(
+      'SUBJECT',
+      'Only connections with a subscription to this subject; needs --account',
+    ),
     kind: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
@@ -35,17 +46,26 @@ export default class ServerClusterBalance extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(ServerClusterBalance)
     const {account, subject, kind: kinds, idle = 0, cluster, 'server-name': server} = flags
-    if (subject && !account) throw new UsageError('--subject needs --account', 'servers only search one account')
+    if (subject && !account) {
+      throw new UsageError('--subject needs --account', 'servers only search one account')
+    }
     const {timeout} = await this.settings()
     const choice = {cluster, server, account, subject, kinds, idle}
-    const balancing = {servers: await this.servers(), nc: await this.connect(), choice, timeout: timeout.value}
+    const balancing = {
+      servers: await this.servers(),
+      nc: await this.connect(),
+      choice,
+      timeout: timeout.value,
+    }
 
     const {plans, faults} = await planBalancing(balancing)
     const names = plans.flatMap(({servers}) => servers.map(({server}) => server.name))
     if (names.length === 0) throw new CliError('the servers are not clustered')
     if (server && !names.includes(server)) throw noSuchServer({name: server, cluster}, names)
     for (const line of describePlans(plans)) this.notice(line)
-    if (plans.length > 1) this.notice(`WARNING: Balancing ${plans.length} clusters, pass --cluster to balance one`)
+    if (plans.length > 1) {
+      this.notice(`WARNING: Balancing ${plans.length} clusters, pass --cluster to balance one`)
+    }
     const count = closings(plans).length
     if (count > 0) await this.confirm(`Really close ${counted(count, 'connection')}?`, flags)
 

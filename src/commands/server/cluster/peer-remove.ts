@@ -16,7 +16,9 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     'Its replicas are moved to other servers if there are enough; streams with their only copy on it are lost. Do not remove a running server: it loses JetStream until it restarts.'
   static override aliases = ['rm', 'pr'].map((name) => `server:cluster:${name}`)
   static override examples = examples('n4 --force')
-  static override args = {server: Args.string({required: true, description: 'Name or peer id of the server'})}
+  static override args = {
+    server: Args.string({required: true, description: 'Name or peer id of the server'}),
+  }
   static override flags = confirmation
 
   /** `running` is whether the server was still running. */
@@ -27,22 +29,30 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     const group = await readMetaGroup(servers)
     const peers = [{name: group.leader, peer: group.peer}, ...group.replicas]
     const found = peers.find(({name, peer}) => name === args.server || peer === args.server)
-    if (!found)
+    if (!found) {
       throw new NotFoundError(
         `the JetStream cluster has no server ${args.server}`,
         `its servers are ${peers.map(({name}) => name).join(', ')}`,
       )
+    }
+
     const {name, peer} = found
     const running = group.running.includes(name)
     if (running) this.warn(`WARNING: ${name} is running: it will lose JetStream until it restarts`)
     const forecasts = await forecastRemovedServer(servers, name, running)
     const result: Removed = {server: name, peer, running, removed: true}
     const effect = `remove server ${name} from the JetStream cluster`
-    const announcement = await this.confirmChange({effect, streams: [ALL_STREAMS], forecasts, result}, flags)
+    const announcement = await this.confirmChange(
+      {effect, streams: [ALL_STREAMS], forecasts, result},
+      flags,
+    )
 
     const api = await this.jetstream()
     // A leader that removes itself cannot respond.
-    if (name === group.leader) await stepDown(api, metaLeadership(servers, group.running.length), {notice: this.notice})
+    if (name === group.leader) {
+      await stepDown(api, metaLeadership(servers, group.running.length), {notice: this.notice})
+    }
+
     await removeServer(api, found, announcement)
 
     this.logDeletion(`Removed server ${name} from the JetStream cluster`)

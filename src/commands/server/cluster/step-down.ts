@@ -10,7 +10,9 @@ export default class ServerClusterStepDown extends NatsCommand {
   static override summary = 'Elect a new JetStream meta leader'
   static override description =
     'The current leader steps down. For a moment, streams and consumers cannot be created or deleted; messages are not affected. At a terminal it asks for confirmation.'
-  static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map((name) => `server:cluster:${name}`)
+  static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map(
+    (name) => `server:cluster:${name}`,
+  )
   static override examples = examples('--force', '--host n2')
   static override flags = {
     host: filterFlag('SERVER', 'Preferred new leader'),
@@ -24,7 +26,9 @@ export default class ServerClusterStepDown extends NatsCommand {
     refuseForeignApi(await this.settings())
     const servers = await this.servers()
     const {name: cluster, leader: previous, running} = await readMetaGroup(servers)
-    if (isInputTerminal()) await this.confirm(`Really make the meta leader ${previous} step down?`, flags)
+    if (isInputTerminal()) {
+      await this.confirm(`Really make the meta leader ${previous} step down?`, flags)
+    }
 
     const leader = await stepDown(await this.jetstream(), metaLeadership(servers, running.length), {
       preferred: flags.host,

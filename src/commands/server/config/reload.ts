@@ -5,7 +5,12 @@ import {localTime} from '../../../lib/output/human.ts'
 import {renderRecord} from '../../../lib/output/record.ts'
 import {conform, pick, texts} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
-import {byNameOrId, collectAnswers, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
+import {
+  byNameOrId,
+  collectAnswers,
+  type ServerSelection,
+  type Servers,
+} from '../../../lib/system/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
   readonly impact = 'writes'
@@ -13,7 +18,9 @@ export default class ServerConfigReload extends NatsCommand {
   static override description =
     'It is an error (exit code 10) if the server has lost JetStream: version 2.10 disables it if it was enabled on the command line only.'
   static override examples = examples('n1 --force')
-  static override args = {id: Args.string({required: true, description: 'Name or id of the server'})}
+  static override args = {
+    id: Args.string({required: true, description: 'Name or id of the server'}),
+  }
   static override flags = {force: Flags.boolean({...force, allowNo: true})}
 
   /** The state after the reload. */
@@ -65,9 +72,12 @@ const renderConfiguration = (configuration: Configuration): string =>
 /** @throws CliError when a reload has disabled JetStream (nats-server#6606) */
 function checkJetStream(before: Configuration, after: Configuration): void {
   if (!before.jetstream || after.jetstream) return
-  throw new CliError(`server ${after.server} has lost JetStream: its configuration file does not enable it`, {
-    exitCode: ExitCode.Different,
-    hint: 'add `jetstream {…}` to the file, or restart the server if JetStream is enabled on its command line',
-    result: after,
-  })
+  throw new CliError(
+    `server ${after.server} has lost JetStream: its configuration file does not enable it`,
+    {
+      exitCode: ExitCode.Different,
+      hint: 'add `jetstream {…}` to the file, or restart the server if JetStream is enabled on its command line',
+      result: after,
+    },
+  )
 }

@@ -29,7 +29,10 @@ const SORTS = {...TRAFFIC_SORTS, conns: 'connections', subs: 'subs'} as const
 type Sort = keyof typeof SORTS
 
 const SUMS = ['in_msgs', 'out_msgs', 'in_bytes', 'out_bytes'] as const
-type Row = {account: string; name_tag: string; connections: number} & Record<'subs' | (typeof SUMS)[number], Integer>
+type Row = {account: string; name_tag: string; connections: number} & Record<
+  'subs' | (typeof SUMS)[number],
+  Integer
+>
 /** Further fields in JSON. */
 type Details = {server: ServerInfo[]; connection_info: ConnectionRecord[]}
 
@@ -50,34 +53,55 @@ export default class ServerReportAccounts extends ReportCommand {
     'Shows the connections and traffic of each account. With ACCOUNT, it reports the connections of that account.'
   static override aliases = ['server:report:acct']
   static override examples = examples('--all --sort conns', '$SYS --sort in-msgs')
-  static override args = {account: Args.string({description: 'Account to report on'}), ...reportArgs}
+  static override args = {
+    account: Args.string({description: 'Account to report on'}),
+    ...reportArgs,
+  }
   static override flags = {
     all: Flags.boolean({summary: 'Include accounts without connections'}),
     sort: sortFlag(SORTS, 'subs'),
     ...reportFlags,
   }
 
-  /** `server` lists the servers with connections of the account. For an `ACCOUNT` it prints its connections. */
+  /**
+   * `server` lists the servers with connections of the account. For an `ACCOUNT` it prints its
+   * connections.
+   */
   async run() {
     const {args, flags} = await this.parse(ServerReportAccounts)
     const {account, limit} = args
     if (account === undefined) return this.report(flags, limit, (ask) => reportAccounts(ask, flags))
+
     const {all, sort} = flags
-    if (all || sort === 'conns') throw new UsageError('--all and --sort conns do not apply to a single account')
+    if (all || sort === 'conns') {
+      throw new UsageError('--all and --sort conns do not apply to a single account')
+    }
+
     return this.report(flags, limit, connectionReport({...flags, sort, account}))
   }
 }
 
-type Options = {all?: boolean; sort: Sort; reverse?: boolean; top?: number; csv?: boolean; json?: boolean}
+type Options = {
+  all?: boolean
+  sort: Sort
+  reverse?: boolean
+  top?: number
+  csv?: boolean
+  json?: boolean
+}
 
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
   const accounts = new Map<string, Row & Partial<Details>>()
   const rowOf = (account: string, name_tag = '') => {
     const none = {account, name_tag, connections: 0, ...integers('subs', ...SUMS)}
-    const row = accounts.get(account) ?? {...none, ...(json ? {server: [], connection_info: []} : {})}
+    const row = accounts.get(account) ?? {
+      ...none,
+      ...(json ? {server: [], connection_info: []} : {}),
+    }
     accounts.set(account, row)
     return row
   }
+
   await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: Answer) => {
     for (const given of conform(data.connections, [{}]) as Json[]) {
       const connection = conform(given, CONNECTION)
@@ -89,15 +113,20 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
       if (row.server?.every(({id}) => id !== server.id)) row.server.push(server)
     }
   })
-  if (all)
+
+  if (all) {
     await ask('ACCOUNTZ', {}, ({data}) => {
       for (const account of conform(data.accounts, [''])) rowOf(account)
     })
+  }
 
   const max = top ?? (csv || json ? Infinity : MAX_ROWS)
   const rows = rank([...accounts.values()], {by: SORTS[sort], ties: ['account'], reverse, top: max})
   const result = rows.map((row) => ({...row, subscriptions: row.subs}))
   const title = `${number(accounts.size)} Accounts Overview`
   const drop = ['out_bytes', 'in_bytes', 'out_msgs', 'in_msgs'] as const
-  return {...reportTable<Row>(title, COLUMNS, rows, {shorten: ['account'], drop: [...drop]}), result}
+  return {
+    ...reportTable<Row>(title, COLUMNS, rows, {shorten: ['account'], drop: [...drop]}),
+    result,
+  }
 }

@@ -1,25 +1,45 @@
 import {CliError, ExitCode} from '../../../lib/base/errors.ts'
 import {countArg, examples, Flags} from '../../../lib/flags/flags.ts'
 import {counted} from '../../../lib/output/human.ts'
-import {type Columns, ReportCommand, rank, reportFlags, reportTable} from '../../../lib/server/report.ts'
+import {
+  type Columns,
+  ReportCommand,
+  rank,
+  reportFlags,
+  reportTable,
+} from '../../../lib/server/report.ts'
 import type {Answer} from '../../../lib/system/answer.ts'
 import {conform} from '../../../lib/system/conform.ts'
 
 const CONFIG = {metadata: {'_nats.req.level': '0'}}
-const ACCOUNT = {name: '', stream_detail: [{name: '', config: CONFIG, consumer_detail: [{name: '', config: CONFIG}]}]}
+const ACCOUNT = {
+  name: '',
+  stream_detail: [{name: '', config: CONFIG, consumer_detail: [{name: '', config: CONFIG}]}],
+}
 
 /** A stream or consumer, with the JetStream API level that its configuration requires. */
 type Asset = {account: string; stream: string; consumer: string; level: number}
 
-const COLUMNS: Columns<Asset> = {account: 'Account', stream: 'Stream', consumer: 'Consumer', level: 'API Level'}
+const COLUMNS: Columns<Asset> = {
+  account: 'Account',
+  stream: 'Stream',
+  consumer: 'Consumer',
+  level: 'API Level',
+}
 
 function assetsOf({data}: Answer): Asset[] {
   const level = ({metadata}: typeof CONFIG) => Number(metadata['_nats.req.level']) || 0
-  return conform(data.account_details, [ACCOUNT]).flatMap(({name: account, stream_detail: streams}) =>
-    streams.flatMap(({name: stream, config, consumer_detail: consumers}) => [
-      {account, stream, consumer: '', level: level(config)},
-      ...consumers.map((consumer) => ({account, stream, consumer: consumer.name, level: level(consumer.config)})),
-    ]),
+  return conform(data.account_details, [ACCOUNT]).flatMap(
+    ({name: account, stream_detail: streams}) =>
+      streams.flatMap(({name: stream, config, consumer_detail: consumers}) => [
+        {account, stream, consumer: '', level: level(config)},
+        ...consumers.map((consumer) => ({
+          account,
+          stream,
+          consumer: consumer.name,
+          level: level(consumer.config),
+        })),
+      ]),
   )
 }
 
@@ -30,7 +50,12 @@ const byKind = (assets: Asset[]) => ({
     .map(({account, stream, level}) => ({account, name: stream, api_level: level})),
   consumers: assets
     .filter(({consumer}) => consumer)
-    .map(({account, stream, consumer, level}) => ({account, name: consumer, stream, api_level: level})),
+    .map(({account, stream, consumer, level}) => ({
+      account,
+      name: consumer,
+      stream,
+      api_level: level,
+    })),
 })
 
 export default class ServerReportDowngrade extends ReportCommand {
@@ -41,7 +66,9 @@ export default class ServerReportDowngrade extends ReportCommand {
 
 \`stream info\` shows the API level of a server as _nats.level: 2.11 has level 1, older versions have level 0.`
   static override examples = examples('1', '1 --all --csv')
-  static override args = {api: countArg({required: true, description: 'API level of the older servers'})}
+  static override args = {
+    api: countArg({required: true, description: 'API level of the older servers'}),
+  }
   static override flags = {
     all: Flags.boolean({summary: 'Show all streams and consumers'}),
     reverse: reportFlags.reverse,
@@ -57,25 +84,36 @@ export default class ServerReportDowngrade extends ReportCommand {
       const assets = new Map<string, Asset>()
       await ask('JSZ', {accounts: true, streams: true, consumer: true, config: true}, (answer) => {
         // Each replica reports the same assets.
-        for (const asset of assetsOf(answer))
-          if (flags.all || asset.level > args.api)
+        for (const asset of assetsOf(answer)) {
+          if (flags.all || asset.level > args.api) {
             assets.set(JSON.stringify([asset.account, asset.stream, asset.consumer]), asset)
+          }
+        }
       })
+
       const ties = ['stream', 'consumer'] as const
-      const rows = rank([...assets.values()], {by: 'account', ties: [...ties], reverse: flags.reverse})
+      const rows = rank([...assets.values()], {
+        by: 'account',
+        ties: [...ties],
+        reverse: flags.reverse,
+      })
+
       const table = reportTable('JetStream Assets and their required API Level', COLUMNS, rows, {
         grouped: ['account'],
         shorten: ['consumer', 'stream', 'account'],
       })
       const fine = 'All assets are compatible with the specified API level.'
+
       return {
         ...table,
         text: () => (rows.length > 0 ? table.text() : fine),
         result: {api: args.api, assets: rows, ...byKind(rows)},
       }
     })
+
     const blocking = result!.assets.filter(({level}) => level > args.api).length
     if (blocking === 0) return result
+
     const message = `${counted(blocking, 'asset')} cannot run at API level ${args.api}`
     throw new CliError(message, {exitCode: ExitCode.Different, result})
   }

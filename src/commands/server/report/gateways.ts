@@ -17,7 +17,11 @@ import type {Answer} from '../../../lib/system/answer.ts'
 import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'
 
 const GATEWAY = {
-  connection: {...integers('cid', 'in_bytes', 'out_bytes'), ...texts('ip', 'start', 'rtt'), port: 0},
+  connection: {
+    ...integers('cid', 'in_bytes', 'out_bytes'),
+    ...texts('ip', 'start', 'rtt'),
+    port: 0,
+  },
   accounts: [{}],
 }
 
@@ -44,10 +48,13 @@ function rowsOf({server, data}: Answer): Row[] {
     bytes: plus(connection.in_bytes, connection.out_bytes),
     accounts: accounts.length,
   })
+
   const inbound = Object.entries(conformEach(data.inbound_gateways, [GATEWAY]))
   const outbound = Object.entries(conformEach(data.outbound_gateways, GATEWAY))
   const rows = [
-    ...inbound.flatMap(([cluster, gateways]) => gateways.map((gateway) => row('Inbound', cluster, gateway))),
+    ...inbound.flatMap(([cluster, gateways]) =>
+      gateways.map((gateway) => row('Inbound', cluster, gateway)),
+    ),
     ...outbound.map(([cluster, gateway]) => row('Outbound', cluster, gateway)),
   ]
   return rows.length > 0 ? rows : [{server: server.name, name, port, kind: '', connection: ''}]

@@ -35,8 +35,16 @@ export default class ServerReportHealth extends ReportCommand {
   static override examples = examples('', '--account APP --stream ORDERS')
   static override args = reportArgs
   static override flags = {
-    'js-enabled': Flags.boolean({char: 'J', allowNo: true, summary: 'Check only that JetStream is enabled'}),
-    'server-only': Flags.boolean({char: 'S', allowNo: true, summary: 'Check no streams and consumers'}),
+    'js-enabled': Flags.boolean({
+      char: 'J',
+      allowNo: true,
+      summary: 'Check only that JetStream is enabled',
+    }),
+    'server-only': Flags.boolean({
+      char: 'S',
+      allowNo: true,
+      summary: 'Check no streams and consumers',
+    }),
     account: filterFlag('ACCOUNT', 'Check only the streams of this account'),
     stream: filterFlag('STREAM', 'Check only this stream of the account'),
     consumer: filterFlag('CONSUMER', 'Check only this consumer of the stream'),
@@ -46,8 +54,13 @@ export default class ServerReportHealth extends ReportCommand {
   async run() {
     const {args, flags} = await this.parse(ServerReportHealth)
     const {account, stream, consumer, 'js-enabled': enabled, 'server-only': serverOnly} = flags
-    if (stream !== undefined && account === undefined) throw new UsageError('--stream needs --account')
-    if (consumer !== undefined && stream === undefined) throw new UsageError('--consumer needs --stream')
+    if (stream !== undefined && account === undefined) {
+      throw new UsageError('--stream needs --account')
+    }
+    if (consumer !== undefined && stream === undefined) {
+      throw new UsageError('--consumer needs --stream')
+    }
+
     const options = {
       details: true,
       account,
@@ -60,23 +73,36 @@ export default class ServerReportHealth extends ReportCommand {
   }
 }
 
-async function reportHealth(ask: AskForReport, options: object, order: {reverse?: boolean; top?: number}) {
+async function reportHealth(
+  ask: AskForReport,
+  options: object,
+  order: {reverse?: boolean; top?: number},
+) {
   const answers: ({server: string; cluster: string; domain: string} & typeof HEALTH)[] = []
   await ask('HEALTHZ', options, ({server: {name: server, cluster, domain}, data}) => {
     answers.push({server, cluster, domain, ...conform(data, HEALTH)})
   })
+
   const servers = rank(answers, {by: 'server', ties: ['cluster'], ...order})
-  const rows = servers.flatMap(({server, cluster, domain, status, status_code: code, error, errors}): Row[] => {
-    const own = {server, cluster, domain, status: code ? `${status} (${code})` : status}
-    return [{...own, type: '', error}, ...errors.map((found) => ({...own, type: found.type, error: found.error}))]
-  })
+  const rows = servers.flatMap(
+    ({server, cluster, domain, status, status_code: code, error, errors}): Row[] => {
+      const own = {server, cluster, domain, status: code ? `${status} (${code})` : status}
+      return [
+        {...own, type: '', error},
+        ...errors.map((found) => ({...own, type: found.type, error: found.error})),
+      ]
+    },
+  )
+
   const healthy = answers.filter(({status}) => status === 'ok').length
   const table = reportTable('Health Report', COLUMNS, rows, {
     totals: {
       server: String(answers.length),
       cluster: distinct(answers.map(({cluster}) => cluster)),
       status: `ok: ${healthy} / err: ${answers.length - healthy}`,
-      error: String(answers.reduce((sum, {error, errors}) => sum + errors.length + (error ? 1 : 0), 0)),
+      error: String(
+        answers.reduce((sum, {error, errors}) => sum + errors.length + (error ? 1 : 0), 0),
+      ),
     },
     grouped: ['server', 'cluster', 'domain', 'status'],
     shorten: ['error'],

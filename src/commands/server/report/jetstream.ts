@@ -1,6 +1,12 @@
 import {examples, Flags, filterFlag} from '../../../lib/flags/flags.ts'
 import {join, type Text} from '../../../lib/output/sanitize.ts'
-import {askJetStream, quorumWarning, renderLeaders, renderMeta, usageTable} from '../../../lib/server/jetstream.ts'
+import {
+  askJetStream,
+  quorumWarning,
+  renderLeaders,
+  renderMeta,
+  usageTable,
+} from '../../../lib/server/jetstream.ts'
 import {ReportCommand, rank, reportArgs, reportFlags, sortFlag} from '../../../lib/server/report.ts'
 
 const SORTS = {
@@ -29,8 +35,15 @@ export default class ServerReportJetstream extends ReportCommand {
   static override flags = {
     account: filterFlag('ACCOUNT', 'Report the usage of this account'),
     sort: sortFlag(SORTS, 'cluster'),
-    compact: Flags.boolean({allowNo: true, default: true, summary: 'Omit the common domain of server names'}),
-    leaders: Flags.boolean({char: 'l', summary: 'Show the number of stream and consumer leaders on each server'}),
+    compact: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Omit the common domain of server names',
+    }),
+    leaders: Flags.boolean({
+      char: 'l',
+      summary: 'Show the number of stream and consumer leaders on each server',
+    }),
     ...reportFlags,
   }
 
@@ -40,15 +53,25 @@ export default class ServerReportJetstream extends ReportCommand {
     const details = {streams: leaders || account !== undefined, consumer: leaders}
     const options = account === undefined ? {accounts: leaders, ...details} : {account, ...details}
     const isPart = [args.limit, host, cluster, tags].some(Boolean)
+
     return this.report(flags, args.limit, async (ask) => {
       const state = await askJetStream(ask, options, account)
-      const servers = rank(state.usage, {by: SORTS[sort], ties: ['cluster', 'server'], reverse, top})
+      const servers = rank(state.usage, {
+        by: SORTS[sort],
+        ties: ['cluster', 'server'],
+        reverse,
+        top,
+      })
+
       const table = usageTable(state.usage, servers, {account, compact})
       const tables = (): Text[] => [
         table.text(),
         ...state.groups.filter(({peers}) => peers.length > 0).map(renderMeta),
-        ...(leaders ? [renderLeaders(state.leaders, 'streams'), renderLeaders(state.leaders, 'consumers')] : []),
+        ...(leaders
+          ? [renderLeaders(state.leaders, 'streams'), renderLeaders(state.leaders, 'consumers')]
+          : []),
       ]
+
       return {
         text: () => join(tables(), '\n\n'),
         csv: table.csv,

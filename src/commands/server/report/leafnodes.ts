@@ -24,7 +24,13 @@ const LEAF = {
 const rowsOf = ({server, data}: Answer) =>
   conform(data.leafs, [{}]).map((leaf) => {
     const {ip, port, rtt, is_spoke: spoke, ...others} = pick(leaf, LEAF)
-    return {server: server.name, ...others, address: address(ip, port), rtt: toNanoseconds(rtt), spoke}
+    return {
+      server: server.name,
+      ...others,
+      address: address(ip, port),
+      rtt: toNanoseconds(rtt),
+      spoke,
+    }
   })
 type Row = ReturnType<typeof rowsOf>[number]
 
@@ -54,7 +60,8 @@ const SORTS = {
 export default class ServerReportLeafnodes extends ReportCommand {
   readonly impact = 'reads'
   static override summary = 'Report on leaf node connections'
-  static override description = 'The spoke of a connection is the leaf node; the other side is the hub.'
+  static override description =
+    'The spoke of a connection is the leaf node; the other side is the hub.'
   static override aliases = ['server:report:leaf', 'server:report:leafz']
   static override examples = examples('', '--account APP --csv')
   static override args = reportArgs

@@ -22,7 +22,10 @@ const ROUTE = {
   port: 0,
 }
 
-/** A server has several routes to each other server in its cluster. Accounts may have a separate one. */
+/**
+ * A server has several routes to each other server in its cluster. Accounts may have a separate
+ * one.
+ */
 const rowsOf = ({server, data}: Answer) =>
   conform(data.routes, [{}]).map((route) => {
     const {rid, remote_name, remote_id, ip, port, start, rtt, ...others} = pick(route, ROUTE)

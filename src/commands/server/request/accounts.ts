@@ -8,7 +8,10 @@ export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   static override aliases = ['server:request:accountz', 'server:request:acct']
   static override examples = examples('', '1 --account APP')
   static override args = {wait}
-  static override flags = {...requestFlags, account: filterFlag('ACCOUNT', 'Show the details of this account')}
+  static override flags = {
+    ...requestFlags,
+    account: filterFlag('ACCOUNT', 'Show the details of this account'),
+  }
   static override contradictions = [{archive: ['limit', 'offset']}]
 
   async run() {

@@ -33,7 +33,11 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
   static override args = {wait}
   static override flags = {
     ...pagedFlags,
-    sort: Flags.string({options: SORTS, helpValue: 'FIELD', summary: 'Order on each server (default cid)'}),
+    sort: Flags.string({
+      options: SORTS,
+      helpValue: 'FIELD',
+      summary: 'Order on each server (default cid)',
+    }),
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each connection'}),
     'filter-cid': sequence({helpValue: 'CID', summary: 'Only the connection with this id'}),
     'filter-state': Flags.string({
@@ -55,8 +59,13 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
 
   async run() {
     const {args, flags} = await this.parse(ServerRequestConnections)
-    if (flags['filter-subject'] && !flags['filter-account'])
-      throw new UsageError('--filter-subject needs --filter-account', 'name the account of the subscriptions')
+    if (flags['filter-subject'] && !flags['filter-account']) {
+      throw new UsageError(
+        '--filter-subject needs --filter-account',
+        'name the account of the subscriptions',
+      )
+    }
+
     const state = flags['filter-state']
     const options = {
       // Include users and accounts.
@@ -70,7 +79,9 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       acc: flags['filter-account'],
       filter_subject: flags['filter-subject'],
     }
-    const hasAny = ({connections}: {connections?: unknown}) => Array.isArray(connections) && connections.length > 0
+
+    const hasAny = ({connections}: {connections?: unknown}) =>
+      Array.isArray(connections) && connections.length > 0
     const wanted = flags['filter-empty'] ? ({data}: {data: object}) => hasAny(data) : undefined
     await this.request('CONNZ', flags, {...args, options, wanted})
   }

@@ -5,9 +5,16 @@ import {requestFlags, ServerRequest, wait} from '../../../lib/server/request.ts'
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   readonly impact = 'reads'
   static override summary = 'Request gateway details (gatewayz)'
-  static override aliases = ['server:request:gateway', 'server:request:gwy', 'server:request:gatewayz']
+  static override aliases = [
+    'server:request:gateway',
+    'server:request:gwy',
+    'server:request:gatewayz',
+  ]
   static override examples = examples('', '0 C1 --filter-account APP')
-  static override args = {wait, 'filter-name': Args.string({description: 'Only gateways to this cluster'})}
+  static override args = {
+    wait,
+    'filter-name': Args.string({description: 'Only gateways to this cluster'}),
+  }
   static override flags = {
     ...requestFlags,
     'filter-account': filterFlag('ACCOUNT', 'Include the subject interest of this account'),
@@ -18,7 +25,16 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
     }),
   }
   static override contradictions = [
-    {archive: ['limit', 'offset', 'filter-account', 'accounts', 'subscriptions', 'no-subscriptions']},
+    {
+      archive: [
+        'limit',
+        'offset',
+        'filter-account',
+        'accounts',
+        'subscriptions',
+        'no-subscriptions',
+      ],
+    },
   ]
 
   async run() {

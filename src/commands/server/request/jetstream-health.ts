@@ -10,12 +10,23 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
   static override args = {wait}
   static override flags = {
     ...requestFlags,
-    'js-enabled': Flags.boolean({char: 'J', allowNo: true, summary: 'Check only whether JetStream is enabled'}),
-    'server-only': Flags.boolean({char: 'S', allowNo: true, summary: 'Check the server, not streams and consumers'}),
+    'js-enabled': Flags.boolean({
+      char: 'J',
+      allowNo: true,
+      summary: 'Check only whether JetStream is enabled',
+    }),
+    'server-only': Flags.boolean({
+      char: 'S',
+      allowNo: true,
+      summary: 'Check the server, not streams and consumers',
+    }),
     account: filterFlag('ACCOUNT', 'Check only this account'),
     stream: filterFlag('STREAM', 'Check only this stream; needs --account'),
     consumer: filterFlag('CONSUMER', 'Check only this consumer; needs --stream'),
-    details: Flags.boolean({allowNo: true, summary: 'Report all problems instead of only the first (default true)'}),
+    details: Flags.boolean({
+      allowNo: true,
+      summary: 'Report all problems instead of only the first (default true)',
+    }),
   }
   static override contradictions = [
     {archive: ['limit', 'offset', 'js-enabled', 'server-only', 'account', 'details', 'no-details']},

@@ -8,7 +8,11 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'
   static override summary = 'Request JetStream details (jsz)'
   static override aliases = ['server:request:jsz', 'server:request:js']
-  static override examples = examples('', '--all > jetstream.ndjson', '--account APP --streams --stream-leader')
+  static override examples = examples(
+    '',
+    '--all > jetstream.ndjson',
+    '--account APP --streams --stream-leader',
+  )
   static override args = {wait}
   static override flags = {
     ...pagedFlags,
@@ -20,7 +24,9 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
     raft: Flags.boolean({summary: 'Include the Raft groups of streams and consumers'}),
     leader: Flags.boolean({summary: 'Only the meta leader'}),
     'stream-leader': Flags.boolean({summary: 'Only streams led by the server'}),
-    all: Flags.boolean({summary: 'Include accounts, streams, consumers, configuration and Raft groups'}),
+    all: Flags.boolean({
+      summary: 'Include accounts, streams, consumers, configuration and Raft groups',
+    }),
   }
   static override contradictions = [
     {archive: ['limit', 'offset', 'accounts', 'streams', 'consumer', 'config', 'raft', 'all']},
@@ -39,15 +45,23 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
       raft: raft || all,
       stream_leader_only: flags['stream-leader'],
     }
-    await this.request('JSZ', flags, {...args, options, wanted: flags.leader ? isMetaLeader : undefined})
+
+    await this.request('JSZ', flags, {
+      ...args,
+      options,
+      wanted: flags.leader ? isMetaLeader : undefined,
+    })
   }
 }
 
 /**
- * Whether a response is from the meta leader. The option of JSZ for this is not used, because all other servers would
- * not respond, and appear to be missing.
+ * Whether a response is from the meta leader. The option of JSZ for this is not used, because all
+ * other servers would not respond, and appear to be missing.
  */
 function isMetaLeader({server, data}: Answer): boolean {
-  const {disabled, meta_cluster} = conform(data, {disabled: false, meta_cluster: {leader: server.name}})
+  const {disabled, meta_cluster} = conform(data, {
+    disabled: false,
+    meta_cluster: {leader: server.name},
+  })
   return !disabled && meta_cluster.leader === server.name
 }

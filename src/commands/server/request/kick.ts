@@ -28,11 +28,14 @@ export default class ServerRequestKick extends NatsCommand {
     const {client: cid, server: word} = args
     const select = byNameOrId(word)
     const servers = await this.servers()
+
     // Unlike CONNZ, this fails outside the system account.
     const {answers: found} = await collectAnswers(servers, {kind: 'STATSZ', select, expect: 1})
     const {server} = found[0]!
-    if (!isSelected(server, toServerSelection(flags)))
+    if (!isSelected(server, toServerSelection(flags))) {
       throw noSuchServer({...toServerSelection(flags), ...select}, [server.name])
+    }
+
     const question = {kind: 'CONNZ', options: {auth: true, cid}, select, expect: 1} as const
     const {answers} = await collectAnswers(servers, question)
     const [client] = conform(answers[0]!.data, {connections: [CLIENT]}).connections
@@ -41,8 +44,14 @@ export default class ServerRequestKick extends NatsCommand {
     const {timeout} = await this.settings()
     await commandServer(await this.connect(), server, 'KICK', {cid}, timeout.value)
     const {name, ip, port, authorized_user: user, account} = client
-    const who = [name, user && `user ${user}`, account && `account ${account}`, `${ip}:${port}`].filter(Boolean)
+    const who = [
+      name,
+      user && `user ${user}`,
+      account && `account ${account}`,
+      `${ip}:${port}`,
+    ].filter(Boolean)
     this.notice(`Disconnected client ${cid} from server ${server.name}: ${who.join(', ')}`)
+
     const result = {server, cid, client}
     // All `server request` commands print JSON, even without --json.
     this.log(toJson(result, 2))

@@ -27,7 +27,10 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
   }
   static override flags = {
     ...requestFlags,
-    level: count({helpValue: 'LEVEL', summary: 'Write text: 1 for a summary, 2 for the stacks of all goroutines'}),
+    level: count({
+      helpValue: 'LEVEL',
+      summary: 'Write text: 1 for a summary, 2 for the stacks of all goroutines',
+    }),
   }
   static override contradictions = [{archive: ['limit', 'offset']}]
 
@@ -35,36 +38,51 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
   async run() {
     const {args, flags} = await this.parse(ServerRequestProfile)
     warnOfPages(flags, this.warn)
-    const options = {name: args.profile, debug: flags.level, ...(args.profile === 'cpu' ? {duration: SECOND} : {})}
+    const options = {
+      name: args.profile,
+      debug: flags.level,
+      ...(args.profile === 'cpu' ? {duration: SECOND} : {}),
+    }
+
     const servers = await this.servers(flags.archive)
     const broken: Fault[] = []
-    const {faults} = await servers.ask({kind: 'PROFILEZ', options, select: toServerSelection(flags)}, (answer) => {
-      const written = writeProfile(answer, args.profile, args.dir)
-      if ('problem' in written) {
-        broken.push(written)
-        return
-      }
-      this.log(`Server "${written.server}" profile written: ${written.file}`)
-      this.emit(written)
-    })
+    const {faults} = await servers.ask(
+      {kind: 'PROFILEZ', options, select: toServerSelection(flags)},
+      (answer) => {
+        const written = writeProfile(answer, args.profile, args.dir)
+        if ('problem' in written) {
+          broken.push(written)
+          return
+        }
+        this.log(`Server "${written.server}" profile written: ${written.file}`)
+        this.emit(written)
+      },
+    )
     complete(undefined, [...faults, ...broken])
   }
 }
 
 /**
- * Writes a profile to a new file, `heap-20261121-212030-n1`, or returns the problem of a response without a profile.
+ * Writes a profile to a new file, `heap-20261121-212030-n1`, or returns the problem of a response
+ * without a profile.
  */
 function writeProfile({server, data}: Answer, profile: string, folder: string): Fault | Written {
   const {profile: encoded, error} = conform(data, {profile: '', error: ''})
   if (error || !encoded) return {server: server.name, problem: error || 'its answer has no profile'}
+
   // Do not trust the name of a server: it may be `../../etc/x`.
-  const file = join(folder, `${profile}-${fileTime(new Date())}-${server.name.replace(/[^\w.-]/g, '_')}`)
+  const file = join(
+    folder,
+    `${profile}-${fileTime(new Date())}-${server.name.replace(/[^\w.-]/g, '_')}`,
+  )
+
   try {
     makeFolder(folder)
     writeWhole(file, Buffer.from(encoded, 'base64'), {flags: 'wx'})
   } catch (cause) {
     throw new CliError(`cannot write ${file}: ${(cause as Error).message}`, {cause})
   }
+
   return {server: server.name, profile, file}
 }
 

@@ -17,6 +17,9 @@ export default class ServerRequestRoutes extends ServerRequest<Routez> {
   async run() {
     const {args, flags} = await this.parse(ServerRequestRoutes)
     const {subscriptions} = flags
-    await this.request('ROUTEZ', flags, {...args, options: {subscriptions, subscriptions_detail: subscriptions}})
+    await this.request('ROUTEZ', flags, {
+      ...args,
+      options: {subscriptions, subscriptions_detail: subscriptions},
+    })
   }
 }

@@ -6,7 +6,10 @@ export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
   readonly impact = 'reads'
   static override summary = 'Request subscription details (subsz)'
   static override aliases = ['server:request:sub', 'server:request:subsz']
-  static override examples = examples('', '--detail --filter-account APP --filter-subject orders.new')
+  static override examples = examples(
+    '',
+    '--detail --filter-account APP --filter-subject orders.new',
+  )
   static override args = {wait}
   static override flags = {
     ...pagedFlags,
@@ -18,7 +21,11 @@ export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
 
   async run() {
     const {args, flags} = await this.parse(ServerRequestSubscriptions)
-    const options = {subscriptions: flags.detail, account: flags['filter-account'], test: flags['filter-subject']}
+    const options = {
+      subscriptions: flags.detail,
+      account: flags['filter-account'],
+      test: flags['filter-subject'],
+    }
     await this.request('SUBSZ', flags, {...args, options})
   }
 }

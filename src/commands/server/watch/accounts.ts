@@ -40,10 +40,14 @@ function rowOf(id: string, samples: Sample<Map<string, Account>>[]) {
     return account ? [{now: account, before: before?.get(id), elapsed}] : []
   })
   const sum = (of: (account: Account) => Integer) => total(own.map(({now}) => of(now)))
+
   const rate = (field: 'sent' | 'received') => {
-    const known = own.flatMap(({now, before, elapsed}) => trafficRate(now[field], before?.[field], elapsed) ?? [])
+    const known = own.flatMap(
+      ({now, before, elapsed}) => trafficRate(now[field], before?.[field], elapsed) ?? [],
+    )
     return known.length > 0 ? totalTraffic(known) : undefined
   }
+
   return {
     name: own[0]!.now.name || id,
     id,
@@ -97,14 +101,23 @@ export default class ServerWatchAccounts extends WatchCommand<Round> {
   async run() {
     const {flags} = await this.parse(ServerWatchAccounts)
     // A server without active accounts would not respond otherwise.
-    const poller = new Poller(await this.servers(), {kind: 'STATZ', options: {include_unused: true}}, read)
+    const poller = new Poller(
+      await this.servers(),
+      {kind: 'STATZ', options: {include_unused: true}},
+      read,
+    )
 
     const next = async (): Promise<Round> => {
       const {samples, missing} = await poller.next()
       const ids = new Set(samples.flatMap(({now}) => [...now.keys()]))
       const accounts = [...ids].map((id) => rowOf(id, samples))
-      return {time: new Date().toISOString(), accounts: largestFirst(accounts, ORDERS, flags), missing}
+      return {
+        time: new Date().toISOString(),
+        accounts: largestFirst(accounts, ORDERS, flags),
+        missing,
+      }
     }
+
     const draw = ({accounts, missing}: Round) =>
       renderActivity('Account', ORDERS[flags.sort]!, COLUMNS, accounts, {
         drop: ['slow_consumers', 'leafnodes', 'received', 'sent', 'servers', 'subscriptions'],

@@ -14,12 +14,17 @@ import {conform, integers, pick} from '../../../lib/system/conform.ts'
 
 const FIGURES = {
   stats: {...integers('memory', 'storage', 'ha_assets'), api: integers('total', 'errors')},
-  meta: {leader: '', ...integers('pending'), snapshot: {last_time: '', ...integers('last_duration')}},
+  meta: {
+    leader: '',
+    ...integers('pending'),
+    snapshot: {last_time: '', ...integers('last_duration')},
+  },
 }
 
 /** Undefined for a server without JetStream. */
 function read({server, data}: Answer) {
   if (!data.jetstream) return undefined
+
   const {stats, meta} = conform(data.jetstream, FIGURES)
   const {last_time, last_duration} = meta.snapshot
   return {
@@ -89,8 +94,15 @@ export default class ServerWatchJetstream extends WatchCommand<Round> {
           ['total', 'errors'],
         ),
       }
-      return {time: new Date().toISOString(), servers: largestFirst(all, ORDERS, flags), totals, missing}
+
+      return {
+        time: new Date().toISOString(),
+        servers: largestFirst(all, ORDERS, flags),
+        totals,
+        missing,
+      }
     }
+
     const draw = ({servers, totals, missing}: Round) =>
       renderActivity('Server', ORDERS[flags.sort]!, COLUMNS, servers.map(withApiColumns), {
         totals: {name: `Totals (${totals.servers} Servers)`, ...withApiColumns(totals)},

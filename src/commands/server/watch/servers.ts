@@ -38,7 +38,10 @@ type Row = ReturnType<typeof rowOf>
 type Round = {
   time: string
   servers: Row[]
-  totals: Pick<Row, 'connections' | 'subscriptions' | 'slow_consumers' | 'mem' | 'sent' | 'received'>
+  totals: Pick<
+    Row,
+    'connections' | 'subscriptions' | 'slow_consumers' | 'mem' | 'sent' | 'received'
+  >
   missing: Fault[]
 }
 
@@ -93,12 +96,27 @@ export default class ServerWatchServers extends WatchCommand<Round> {
         sent: totalTraffic(all.map((row) => row.sent)),
         received: totalTraffic(all.map((row) => row.received)),
       }
-      return {time: new Date().toISOString(), servers: largestFirst(all, ORDERS, flags), totals, missing}
+
+      return {
+        time: new Date().toISOString(),
+        servers: largestFirst(all, ORDERS, flags),
+        totals,
+        missing,
+      }
     }
+
     const draw = ({servers, totals, missing}: Round) =>
       renderActivity('Server', ORDERS[flags.sort]!, COLUMNS, servers, {
         totals: {name: 'Totals (All Servers)', ...totals},
-        drop: ['cores', 'gateways', 'routes', 'received', 'sent', 'slow_consumers', 'subscriptions'],
+        drop: [
+          'cores',
+          'gateways',
+          'routes',
+          'received',
+          'sent',
+          'slow_consumers',
+          'subscriptions',
+        ],
         missing,
       })
     await this.watch(next, draw, flags.interval)

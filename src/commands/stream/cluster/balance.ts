@@ -24,7 +24,12 @@ export default class StreamClusterBalance extends NatsCommand {
   async run() {
     const {flags} = await this.parse(StreamClusterBalance)
     const api = await this.jetstream()
-    const {items, missing} = await findStreams(api, flags, this.warn, (name) => flags.all || !isSystemStream(name))
+    const {items, missing} = await findStreams(
+      api,
+      flags,
+      this.warn,
+      (name) => flags.all || !isSystemStream(name),
+    )
     const streams = items.map(({config, cluster}) => ({name: config.name, cluster}))
 
     const result = await balance(api, streams, 'stream', (name) => streamGroup(api, name), {

@@ -21,7 +21,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force.'
   static override aliases = ['stream:cluster:pr']
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS east-2 --force']
-  static override args = {stream: streamArg, peer: Args.string({description: 'Server that holds the replica'})}
+  static override args = {
+    stream: streamArg,
+    peer: Args.string({description: 'Server that holds the replica'}),
+  }
   static override flags = {
     all: offerAll,
     ...confirmation,
@@ -39,13 +42,16 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     if (flags['dry-run'] && !(await this.peers(stream)).includes(peer)) {
       throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)
     }
+
     const forecast = await forecastRemovedReplica(api, stream, peer)
     if (forecast.isOnlyCopy && !flags.force && !flags['dry-run']) {
-      const loss = forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
+      const loss =
+        forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
       throw new CliError(this.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`), {
         hint: `add replicas first: nats stream edit ${shellWord(stream)} --replicas 3; --force removes it with its messages`,
       })
     }
+
     const plan: LossPlan = {
       effect: `remove peer "${peer}" from Stream ${stream}`,
       question: `Really remove peer ${peer} from Stream ${stream}?`,
@@ -53,6 +59,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       asks: 'on a terminal',
       result,
     }
+
     const announcement = await this.announceLoss(plan, confirming)
 
     this.notice(`Removing peer "${peer}"`)
@@ -63,8 +70,12 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   }
 
   private async pickPeer(stream: string): Promise<string> {
-    if (!isInputTerminal())
-      throw new UsageError('missing argument PEER', 'pass the name of the server that holds the replica')
+    if (!isInputTerminal()) {
+      throw new UsageError(
+        'missing argument PEER',
+        'pass the name of the server that holds the replica',
+      )
+    }
     return pickName('Select a Peer', await this.peers(stream))
   }
 

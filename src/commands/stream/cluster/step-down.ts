@@ -8,7 +8,9 @@ import {renderStreamInfo} from '../../../lib/stream/info.ts'
 export default class StreamClusterStepDown extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Elect a new stream leader'
-  static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map((name) => `stream:cluster:${name}`)
+  static override aliases = ['stepdown', 'sd', 'elect', 'down', 'd'].map(
+    (name) => `stream:cluster:${name}`,
+  )
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS']
   static override args = {stream: streamArg}
   static override flags = {
@@ -22,7 +24,10 @@ export default class StreamClusterStepDown extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all, select: !flags.force})
 
-    const leader = await stepDown(api, streamGroup(api, stream), {preferred: flags.preferred, notice: this.notice})
+    const leader = await stepDown(api, streamGroup(api, stream), {
+      preferred: flags.preferred,
+      notice: this.notice,
+    })
     this.notice(`New leader elected "${leader}"`)
     const info = await streamInfo(api, stream)
 

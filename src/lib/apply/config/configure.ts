@@ -11,26 +11,39 @@ import type {StreamConfig} from '../../jetstream/streams.ts'
 import {MAX_HISTORY} from '../../kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
 
-/** The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that it creates. */
+/**
+ * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
+ * it creates.
+ */
 export const SET = 'nats-cli-set'
 
 /**
- * Applies the fields of a file to the configuration on the server, as `stream edit`, `kv edit` and `consumer edit` do.
- * Null resets a field to its default.
+ * Applies the fields of a file to the configuration on the server, as `stream edit`, `kv edit` and
+ * `consumer edit` do. Null resets a field to its default.
  *
- * @param before undefined for a new asset, which gets the defaults of `stream add`, `kv add` or `consumer add`
+ * @param before undefined for a new asset, which gets the defaults of `stream add`, `kv add` or
+ *   `consumer add`
  * @param stream the configuration of the stream of a consumer
  */
-export function configure(asset: Asset, before: Json | undefined, given: Json, stream?: Json): Json {
+export function configure(
+  asset: Asset,
+  before: Json | undefined,
+  given: Json,
+  stream?: Json,
+): Json {
   const {metadata, ...fields} = given
   const defaults = newConfig(asset, given)
-  const changes = Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, value ?? defaults[name]]))
+  const changes = Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [name, value ?? defaults[name]]),
+  )
+
   const config = {
     ...(asset.consumer === undefined
       ? changedStream(before as StreamConfig | undefined, changes, defaults as StreamConfig)
       : changeConsumer(before, defaults, changes, stream)),
     name: asset.consumer ?? asset.stream,
   }
+
   if (metadata !== undefined) {
     const {[SET]: owner} = ownMetadata(before ?? {})
     config.metadata = {
@@ -39,21 +52,35 @@ export function configure(asset: Asset, before: Json | undefined, given: Json, s
       ...(metadata as object),
     }
   }
+
   return before ? withEqual(before, config, getAssetFields(asset)) : config
 }
 
-function changedStream(before: StreamConfig | undefined, changes: Json, defaults: StreamConfig): StreamConfig {
+function changedStream(
+  before: StreamConfig | undefined,
+  changes: Json,
+  defaults: StreamConfig,
+): StreamConfig {
   const config = changeStream(before ?? defaults, changes)
   const isDetached = before?.mirror && !config.mirror
   if (isDetached) config.subjects ??= defaults.subjects
+
   // The default of the server is to detect no duplicates.
   const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
-  if (isOpen && ('duplicate_window' in changes || ((!before || isDetached) && !isZero(config.subjects))))
+  if (
+    isOpen &&
+    ('duplicate_window' in changes || ((!before || isDetached) && !isZero(config.subjects)))
+  ) {
     config.duplicate_window = defaultWindow(config)
+  }
+
   return deriveStream(config, before)
 }
 
-/** Keeps the values on the server where the new ones mean the same, because servers compare some values as text. */
+/**
+ * Keeps the values on the server where the new ones mean the same, because servers compare some
+ * values as text.
+ */
 function withEqual(before: Json, config: Json, fields: Fields): Json {
   const differing = differences(before, config, fields).map(({field}) => field.split('.', 1)[0])
   const kept = Object.entries(before).filter(([name]) => !differing.includes(name))
@@ -66,8 +93,9 @@ export const override = (before: Json = {}, changes: Json): Json => changeFields
 type Origin = Json & {name: string}
 
 /**
- * Converts the fields that a file has for a bucket or object store to those of its stream. Mirrors and sources have the
- * names of buckets in the file. As with `kv add`, keys from a source are stored under the name of this bucket (ADR-8).
+ * Converts the fields that a file has for a bucket or object store to those of its stream. Mirrors
+ * and sources have the names of buckets in the file. As with `kv add`, keys from a source are
+ * stored under the name of this bucket (ADR-8).
  *
  * @param fault receives errors
  */
@@ -78,6 +106,7 @@ export function bucketFields(stream: string, config: Json, fault: (problem: stri
   } catch (error) {
     fault((error as UsageError).detail)
   }
+
   if (!stream.startsWith(KV.prefix)) return config
   const {
     mirror,
@@ -88,13 +117,23 @@ export function bucketFields(stream: string, config: Json, fault: (problem: stri
     sources?: Origin[] | null
     max_msgs_per_subject?: Integer | null
   }
-  if (isInteger(history) && (history < 1 || history > MAX_HISTORY))
+
+  if (isInteger(history) && (history < 1 || history > MAX_HISTORY)) {
     fault(`history: must be from 1 to ${MAX_HISTORY} but is ${history}`)
+  }
+
   const isBucket = ({name}: Origin) => !name.startsWith(KV.prefix)
   const keysOf = (bucket: string) => `$KV.${bucket}.>`
-  const named = (origin: Origin) => (isBucket(origin) ? {...origin, name: KV.prefix + origin.name} : origin)
+  const named = (origin: Origin) =>
+    isBucket(origin) ? {...origin, name: KV.prefix + origin.name} : origin
+
   const transforms = (source: Origin) =>
-    isBucket(source) && {subject_transforms: [{src: keysOf(source.name), dest: keysOf(stream.slice(KV.prefix.length))}]}
+    isBucket(source) && {
+      subject_transforms: [
+        {src: keysOf(source.name), dest: keysOf(stream.slice(KV.prefix.length))},
+      ],
+    }
+
   return {
     ...config,
     ...(mirror && {mirror: named(mirror)}),

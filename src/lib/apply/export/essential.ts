@@ -17,28 +17,41 @@ type Options = {
 }
 
 /**
- * The fields that differ from those of a new stream or consumer, without its name: `configure` creates the same
- * configuration from them and from `implied`.
+ * The fields that differ from those of a new stream or consumer, without its name: `configure`
+ * creates the same configuration from them and from `implied`.
  */
 export function essential(asset: Asset, config: Json, options: Options = {}): Json {
   const {stream, implied = {}, fresh = newConfig(asset, config)} = options
   const fields = getAssetFields(asset)
   const {[SET]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
+
   const whole: Json = {...config, metadata}
   const defaults: Json = {...fresh, ...implied}
   const isUsual = (name: string) => {
     const usual = defaults[name] ?? (fields[name] && unsetValue(fields[name], config))
-    return sameValue(isZero(whole[name]) ? undefined : whole[name], isZero(usual) ? undefined : usual)
+    return sameValue(
+      isZero(whole[name]) ? undefined : whole[name],
+      isZero(usual) ? undefined : usual,
+    )
   }
-  const present = (name: string) => whole[name] ?? (fields[name] ? emptyValue(fields[name].kind) : null)
+
+  const present = (name: string) =>
+    whole[name] ?? (fields[name] ? emptyValue(fields[name].kind) : null)
   const needed = Object.keys({...defaults, ...whole}).filter((name) => !isUsual(name))
   const given = Object.fromEntries(needed.map((name) => [name, present(name)]))
+
   // The defaults of some fields depend on others.
-  for (const {field} of differences(configure(asset, undefined, {...implied, ...given}, stream), whole, fields)) {
+  for (const {field} of differences(
+    configure(asset, undefined, {...implied, ...given}, stream),
+    whole,
+    fields,
+  )) {
     const [name] = field.split('.', 1) as [string]
     given[name] = present(name)
   }
-  // The server copies the value from allow_direct of the origin, unless the origin is in another account or domain.
+
+  // The server copies the value from allow_direct of the origin, unless the origin is in another
+  // account or domain.
   if (isObject(config.mirror) && !config.mirror.external) delete given.mirror_direct
   const order = Object.keys(fields)
   return Object.fromEntries(

@@ -1,5 +1,11 @@
 import {fileKey} from '../../os/platform.ts'
-import {hasOnlyManifests, type Manifest, manifestNames, manifestsToYaml, toManifests} from '../kubernetes/write.ts'
+import {
+  hasOnlyManifests,
+  type Manifest,
+  manifestNames,
+  manifestsToYaml,
+  toManifests,
+} from '../kubernetes/write.ts'
 import {type Exported, isExported, toSections, toYaml} from './export.ts'
 import type {FindProtection} from './export-replaced.ts'
 import type {StoredAsset} from './stored.ts'
@@ -30,7 +36,7 @@ export function chooseExportFormat(
   warn: (text: string) => void,
   {prefix, findProtection}: Options = {},
 ): Format {
-  if (name === 'nats')
+  if (name === 'nats') {
     return {
       describe(found) {
         const content = toSections(found, findProtection)
@@ -38,23 +44,33 @@ export function chooseExportFormat(
       },
       isExported,
     }
+  }
+
   const names = manifestNames(all)
   const domain = findDomain(prefix, warn)
+
   const warned = new Set<string>()
   const warnOnce = (text: string) => {
     if (!warned.has(text)) warn(text)
     warned.add(text)
   }
+
   return {
     describe(found) {
       const items = toManifests(found, names, warnOnce, {domain, findProtection})
-      return {content: {apiVersion: 'v1', kind: 'List', items}, toYaml: () => manifestsToYaml(items)}
+      return {
+        content: {apiVersion: 'v1', kind: 'List', items},
+        toYaml: () => manifestsToYaml(items),
+      }
     },
     isExported: hasOnlyManifests,
   }
 }
 
-/** The JetStream domain that an API prefix addresses. Warns of other prefixes, such as one of another account. */
+/**
+ * The JetStream domain that an API prefix addresses. Warns of other prefixes, such as one of
+ * another account.
+ */
 function findDomain(prefix: string | undefined, warn: (text: string) => void): string | undefined {
   if (prefix === undefined || prefix === '$JS.API') return undefined
   const [, named] = /^\$JS\.([^.]+)\.API$/.exec(prefix) ?? []
@@ -65,7 +81,10 @@ function findDomain(prefix: string | undefined, warn: (text: string) => void): s
 /** In bytes. Systems limit names of files to 255, and streams can have names of that length. */
 const MAX_NAME = 240
 
-/** Distributes streams over files, one for each stream. Streams whose files would have the same name share a file. */
+/**
+ * Distributes streams over files, one for each stream. Streams whose files would have the same name
+ * share a file.
+ */
 export function splitIntoFiles(found: StoredAsset[]): Map<string, StoredAsset[]> {
   const files = new Map<string, {name: string; streams: StoredAsset[]}>()
   for (const stored of found) {

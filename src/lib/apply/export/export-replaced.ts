@@ -23,7 +23,10 @@ export function readReplaced(paths: string[]): ReplacedFile[] {
   })
 }
 
-/** Servers know `prevent_delete` only for sets, and `prevent_update` not at all, so the files decide. */
+/**
+ * Servers know `prevent_delete` only for sets, and `prevent_update` not at all, so the files
+ * decide.
+ */
 export function keepProtection(files: ReplacedFile[]): FindProtection {
   const kept = new Map<string, Protection>()
   for (const one of files.flatMap(({found}) => found)) {
@@ -33,8 +36,10 @@ export function keepProtection(files: ReplacedFile[]): FindProtection {
       preventDelete: one.preventDelete ?? earlier?.preventDelete,
     })
   }
+
   return (asset, config) => {
-    const {preventUpdate, preventDelete = isMarked(config) || undefined} = kept.get(formatAssetTitle(asset)) ?? {}
+    const {preventUpdate, preventDelete = isMarked(config) || undefined} =
+      kept.get(formatAssetTitle(asset)) ?? {}
     return {preventUpdate, preventDelete}
   }
 }
@@ -44,15 +49,22 @@ export function keepProtection(files: ReplacedFile[]): FindProtection {
  *
  * @param written what the new files have
  */
-export function describeRemoved({text, found, problems}: ReplacedFile, written: Map<string, Resolved>): string[] {
+export function describeRemoved(
+  {text, found, problems}: ReplacedFile,
+  written: Map<string, Resolved>,
+): string[] {
   const removed = found.flatMap((before) => {
     const settings = findRemoved(before, written.get(formatAssetTitle(before)))
     return settings.length > 0 ? [`${list(settings)} of ${formatAssetTitle(before)}`] : []
   })
 
   const mentioned = text.match(/prevent_?(delete|update)/gi) ?? []
-  const read = found.flatMap((one) => [one.preventDelete, one.preventUpdate]).filter((value) => value !== undefined)
-  if (problems.length > 0 && mentioned.length > read.length) removed.push('a protection that cannot be read')
+  const read = found
+    .flatMap((one) => [one.preventDelete, one.preventUpdate])
+    .filter((value) => value !== undefined)
+  if (problems.length > 0 && mentioned.length > read.length) {
+    removed.push('a protection that cannot be read')
+  }
   if (/^["']?context["']?:/m.test(text)) removed.push('its context')
   return removed
 }
@@ -64,9 +76,11 @@ function findRemoved(before: Resolved, after: Resolved | undefined): string[] {
   if (before.keys) removed.push('the keys')
   if (!after) return removed
 
-  // Kubernetes deletes the stream of a resource that is gone, even if another one has the same stream.
-  if (before.resource && after.resource && before.resource !== after.resource)
+  // Kubernetes deletes the stream of a resource that is gone, even if another one has the same
+  // stream.
+  if (before.resource && after.resource && before.resource !== after.resource) {
     removed.push(`the resource name ${before.resource}`)
+  }
   const kept = new Map(Object.entries(after.target ?? {}))
   for (const [field, value] of Object.entries(before.target ?? {})) {
     if (kept.get(field) !== value) removed.push(field)

@@ -14,19 +14,28 @@ type Options = {
 }
 
 /** Renders a document, with short lists on one line. */
-export function renderYaml(content: object, {change = (text) => text, version = '1.2'}: Options = {}): string {
+export function renderYaml(
+  content: object,
+  {change = (text) => text, version = '1.2'}: Options = {},
+): string {
   const document = new Document(content, {version})
   visit(document, {
     Scalar: replaceTexts(change),
     Seq(_, node) {
       const texts = node.items.map((item) => (isScalar(item) ? String(item.value) : undefined))
-      if (texts.every((text) => text !== undefined) && texts.join(', ').length <= MAX_INLINE) node.flow = true
+      if (texts.every((text) => text !== undefined) && texts.join(', ').length <= MAX_INLINE) {
+        node.flow = true
+      }
     },
   })
   return document.toString({lineWidth: 0, flowCollectionPadding: false})
 }
 
-/** Reads what `renderYaml` wrote; undefined if it is no YAML. @param change reverts that of `renderYaml` */
+/**
+ * Reads what `renderYaml` wrote; undefined if it is no YAML.
+ *
+ * @param change reverts that of `renderYaml`
+ */
 export function readRendered(text: string, change: Change = (text) => text): unknown {
   const document = parseYaml(text, {intAsBigInt: true, prettyErrors: false})
   if (document.errors.length > 0) return undefined

@@ -13,7 +13,8 @@ import {isTemporary} from '../perform/rehearse.ts'
 const REQUESTS = 64
 
 /** Consumers that servers create for mirrors and sources. */
-const isInternal = ({name, config}: ConsumerInfo) => config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
+const isInternal = ({name, config}: ConsumerInfo) =>
+  config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
 
 /** A stream with its durable consumers, as configured on the server. */
 export type StoredAsset = {config: StreamConfig; consumers: {name: string; config: Json}[]}
@@ -28,7 +29,10 @@ export function describeStored(found: StoredAsset[]): string {
     bucket: buckets,
     'object store': stores,
   }
-  const parts = Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? [counted(count, noun)] : []))
+
+  const parts = Object.entries(counts).flatMap(([noun, count]) =>
+    count > 0 ? [counted(count, noun)] : [],
+  )
   return parts.length > 0 ? list(parts) : '0 streams'
 }
 
@@ -37,28 +41,44 @@ export function describeStored(found: StoredAsset[]): string {
  *
  * @param names of streams or buckets; all if empty
  * @returns the streams in the order of their names, and the names of all streams
- * @throws NotFoundError (3) for a missing name; CliError (9) that names the streams and consumers without an answer
+ * @throws NotFoundError (3) for a missing name; CliError (9) that names the streams and consumers
+ *   without an answer
  */
-export async function readStored(api: JetStreamApi, names: string[]): Promise<{found: StoredAsset[]; all: string[]}> {
+export async function readStored(
+  api: JetStreamApi,
+  names: string[],
+): Promise<{found: StoredAsset[]; all: string[]}> {
   const listing = await listAtLeast(api, names)
   const forms = (stream: string) => {
     const buckets = [KV, OBJECT].flatMap((kind) => toBucketName(kind, stream) ?? [])
     return [stream, ...buckets]
   }
+
   // The server itself creates streams with the prefix `$MQTT_`, for MQTT clients.
   const isChosen = (stream: string) =>
-    names.length > 0 ? forms(stream).some((form) => names.includes(form)) : !stream.startsWith('$MQTT_')
+    names.length > 0
+      ? forms(stream).some((form) => names.includes(form))
+      : !stream.startsWith('$MQTT_')
   const lost = unreachable(listing).filter(([stream]) => isChosen(stream))
-  const all = [...listing.items.map(({config}) => config.name), ...unreachable(listing).map(([stream]) => stream)]
+  const all = [
+    ...listing.items.map(({config}) => config.name),
+    ...unreachable(listing).map(([stream]) => stream),
+  ]
   const known = new Set(all.flatMap(forms))
   const unknown = names.find((name) => !known.has(name))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new NotFoundError(`there is no stream or bucket ${unknown}`, 'see: nats stream ls --all')
+  }
 
   const found = listing.items
     .filter(({config}) => isChosen(config.name) && !isTemporary(config))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
-    .map(({config, state}) => ({config, count: state.consumer_count, consumers: [] as StoredAsset['consumers']}))
+    .map(({config, state}) => ({
+      config,
+      count: state.consumer_count,
+      consumers: [] as StoredAsset['consumers'],
+    }))
+
   await forEachConcurrently(found, REQUESTS, async (stored) => {
     const {name: stream} = stored.config
     if (stored.count === 0) return
@@ -66,10 +86,15 @@ export async function readStored(api: JetStreamApi, names: string[]): Promise<{f
     for (const [name, reason] of unreachable(inner)) lost.push([`${stream} > ${name}`, reason])
     stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
   })
-  if (lost.length > 0)
-    throw new CliError(`the export would be incomplete: ${lost.map((words) => words.join(' ')).join('; ')}`, {
-      exitCode: ExitCode.Partial,
-      hint: 'nothing was written; name the streams to export only these',
-    })
+  if (lost.length > 0) {
+    throw new CliError(
+      `the export would be incomplete: ${lost.map((words) => words.join(' ')).join('; ')}`,
+      {
+        exitCode: ExitCode.Partial,
+        hint: 'nothing was written; name the streams to export only these',
+      },
+    )
+  }
+
   return {found, all}
 }

@@ -5,7 +5,8 @@ import type {Fields} from '../../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
 import {createDialect, type Dialect} from '../read/values.ts'
 
-// Manifests of the JetStream controller for Kubernetes: the resources of jetstream.nats.io/v1beta1 and v1beta2.
+// Manifests of the JetStream controller for Kubernetes: the resources of jetstream.nats.io/v1beta1
+// and v1beta2.
 
 export const GROUP = 'jetstream.nats.io/'
 /** The version that `export` writes. */
@@ -25,16 +26,26 @@ const RENAMED: {[field: string]: string} = {
   src: 'source',
 }
 
-export const camelCase = (name: string) => name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
+export const camelCase = (name: string) =>
+  name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
 
 /** If a field has several names, `export` writes the last one. */
 const namesOf = (fields: Fields) => {
-  const names = Object.fromEntries(Object.keys(fields).map((name) => [RENAMED[name] ?? camelCase(name), name]))
+  const names = Object.fromEntries(
+    Object.keys(fields).map((name) => [RENAMED[name] ?? camelCase(name), name]),
+  )
   if (fields === CONSUMER_FIELDS) names.maxRequestMaxBytes = 'max_bytes'
-  if (fields.external)
-    Object.assign(names, {externalApiPrefix: 'external.api', externalDeliverPrefix: 'external.deliver'})
+
+  if (fields.external) {
+    Object.assign(names, {
+      externalApiPrefix: 'external.api',
+      externalDeliverPrefix: 'external.deliver',
+    })
+  }
+
   if (!fields.dest) return names
-  // The controller has `destination` in `republish`, and `dest` elsewhere. Files may have either name.
+  // The controller has `destination` in `republish`, and `dest` elsewhere. Files may have either
+  // name.
   return fields.headers_only ? {...names, destination: 'dest'} : {destination: 'dest', ...names}
 }
 
@@ -64,18 +75,38 @@ export type Resource = {
   prefix?: string
   /** Values that Kubernetes adds to the resource if they are missing. */
   defaults: Json
-  /** Whether the controller has a field, by its path. Files may have other fields, for newer versions of it. */
+  /**
+   * Whether the controller has a field, by its path. Files may have other fields, for newer
+   * versions of it.
+   */
   has: (path: string) => boolean
-  /** Converts values that have another form in manifests. Returns undefined if the controller has no such value. */
+  /**
+   * Converts values that have another form in manifests. Returns undefined if the controller has no
+   * such value.
+   */
   convert: {[field: string]: (value: never) => unknown}
 }
 
 const without = (fields: string[]) => (path: string) => !fields.includes(path)
-const only = (fields: string[]) => (path: string) => fields.includes(path.split('.', 1)[0]!) && hasInner(path)
+const only = (fields: string[]) => (path: string) =>
+  fields.includes(path.split('.', 1)[0]!) && hasInner(path)
 /** Whether the controller has a field that is in an object of a stream, such as `republish`. */
-const hasInner = without(['placement.preferred', 'republish.headers_only', 'mirror.consumer', 'sources.consumer'])
+const hasInner = without([
+  'placement.preferred',
+  'republish.headers_only',
+  'mirror.consumer',
+  'sources.consumer',
+])
 
-const BUCKET_FIELDS = ['description', 'max_age', 'max_bytes', 'storage', 'num_replicas', 'placement', 'compression']
+const BUCKET_FIELDS = [
+  'description',
+  'max_age',
+  'max_bytes',
+  'storage',
+  'num_replicas',
+  'placement',
+  'compression',
+]
 const BUCKET_VALUES: Resource['convert'] = {compression: (value: string) => value === 's2'}
 
 export const RESOURCES = {

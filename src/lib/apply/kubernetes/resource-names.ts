@@ -5,8 +5,8 @@ const MAX_LENGTH = 253
 const HASH_LENGTH = 8
 
 /**
- * Valid names in Kubernetes (RFC 1123) for streams, buckets or consumers. Names that would become equal or too long end
- * with a hash.
+ * Valid names in Kubernetes (RFC 1123) for streams, buckets or consumers. Names that would become
+ * equal or too long end with a hash.
  *
  * @param prefix a valid prefix for each name
  */

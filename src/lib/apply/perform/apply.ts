@@ -13,7 +13,10 @@ import {DeletedError} from './recreate.ts'
 const CHANGES = 16
 const VALUES = 100
 
-/** `skipped`: protected, impossible, after an interrupt, or because another change that it needs failed. */
+/**
+ * `skipped`: protected, impossible, after an interrupt, or because another change that it needs
+ * failed.
+ */
 export type ApplyOutcome = {
   change: Change
   status: 'done' | 'failed' | 'skipped'
@@ -24,9 +27,16 @@ export type ApplyOutcome = {
   deleted?: unknown
 }
 
-type Options = {announcement: Announcement; interrupt: AbortSignal; report: (outcome: ApplyOutcome) => void}
+type Options = {
+  announcement: Announcement
+  interrupt: AbortSignal
+  report: (outcome: ApplyOutcome) => void
+}
 
-/** Applies changes, each after those that it depends on. A failure stops only the changes that depend on it. */
+/**
+ * Applies changes, each after those that it depends on. A failure stops only the changes that
+ * depend on it.
+ */
 export async function applyChanges(
   api: JetStreamApi,
   changes: Change[],
@@ -36,9 +46,12 @@ export async function applyChanges(
   const apply = async (one: Ordered): Promise<ApplyOutcome> => {
     const {change, needed} = one
     const earlier = await Promise.all(needed.map((other) => running.get(other)!))
-    const released = earlier.filter((outcome) => hasReleased(outcome, change)).map((outcome) => outcome.change)
-    // If another stream has already released its subjects, apply the change even after an interrupt. Otherwise, no
-    // stream would store them.
+    const released = earlier
+      .filter((outcome) => hasReleased(outcome, change))
+      .map((outcome) => outcome.change)
+
+    // If another stream has already released its subjects, apply the change even after an
+    // interrupt. Otherwise, no stream would store them.
     const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
     const outcome: ApplyOutcome = obstacle
       ? {change, status: 'skipped', ...obstacle}
@@ -49,11 +62,13 @@ export async function applyChanges(
       error: `${outcome.error}; ${list(released.map(formatAssetTitle))} no longer stores its new subjects`,
     }
   }
+
   const run = async (one: Ordered) => {
     const outcome = apply(one)
     running.set(one.change, outcome)
     report(await outcome)
   }
+
   const ordered = inOrder(changes)
   const isValue = ({change}: Ordered) => change.kind === 'key'
   await forEachConcurrently(
@@ -66,9 +81,15 @@ export async function applyChanges(
 }
 
 const hasReleased = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
-  status === 'done' && change.kind === 'stream' && Boolean(change.previousOwners?.includes(other.stream))
+  status === 'done' &&
+  change.kind === 'stream' &&
+  Boolean(change.previousOwners?.includes(other.stream))
 
-/** Why a change cannot be applied. @param earlier the outcomes of the changes that it needs */
+/**
+ * Why a change cannot be applied.
+ *
+ * @param earlier the outcomes of the changes that it needs
+ */
 function obstacleTo(
   {forbidden, problem}: Change,
   earlier: ApplyOutcome[],
@@ -81,7 +102,10 @@ function obstacleTo(
   return missing && {error: `it needs ${formatAssetTitle(missing.change)}`}
 }
 
-/** @param changes all changes. Those of consumers are applied together with a stream that is created again */
+/**
+ * @param changes all changes. Those of consumers are applied together with a stream that is created
+ *   again
+ */
 async function attempt(
   api: JetStreamApi,
   {change, needed}: Ordered,
@@ -90,22 +114,42 @@ async function attempt(
 ): Promise<ApplyOutcome> {
   const isIncluded = change.kind === 'consumer' && needed.some(isRecreated)
   if (isIncluded) return {change, status: 'done'}
+
   const isInner = (other: Change): other is ConsumerChange =>
     other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
   try {
-    await perform(api, change, change.action === 'recreate' ? changes.filter(isInner) : [], announcement)
+    await perform(
+      api,
+      change,
+      change.action === 'recreate' ? changes.filter(isInner) : [],
+      announcement,
+    )
     return {change, status: 'done'}
   } catch (error) {
     const deleted = error instanceof DeletedError ? error.result : undefined
-    return {change, status: 'failed', error: describeError(error).message, isTemporary: isTemporary(error), deleted}
+    return {
+      change,
+      status: 'failed',
+      error: describeError(error).message,
+      isTemporary: isTemporary(error),
+      deleted,
+    }
   }
 }
 
 const isRecreated = ({action, forbidden}: Change): boolean => action === 'recreate' && !forbidden
 
-const TEMPORARY: number[] = [ExitCode.Conflict, ExitCode.Unreachable, ExitCode.Timeout, ExitCode.NoResponders]
+const TEMPORARY: number[] = [
+  ExitCode.Conflict,
+  ExitCode.Unreachable,
+  ExitCode.Timeout,
+  ExitCode.NoResponders,
+]
 
-/** Whether another attempt can succeed. A server refuses the same request again, unless it is busy or has no leader. */
+/**
+ * Whether another attempt can succeed. A server refuses the same request again, unless it is busy
+ * or has no leader.
+ */
 const isTemporary = (error: unknown): boolean =>
   error instanceof ApiError
     ? error.code === 503 || isReconfiguring(error)

@@ -25,7 +25,8 @@ export const isReconfiguring = (error: unknown): boolean =>
 /**
  * Applies a change.
  *
- * @param inner the changes of the consumers of a stream, which are included if the stream is created again
+ * @param inner the changes of the consumers of a stream, which are included if the stream is
+ *   created again
  * @throws as checkUnchanged, recreateStream and the requests
  */
 export async function perform(
@@ -65,7 +66,11 @@ async function performOnStream(
   }
 }
 
-async function performOnConsumer(api: JetStreamApi, change: ConsumerChange, announcement: Announcement) {
+async function performOnConsumer(
+  api: JetStreamApi,
+  change: ConsumerChange,
+  announcement: Announcement,
+) {
   const info = await checkUnchanged(api, change, change)
   switch (change.action) {
     case 'create':
@@ -79,14 +84,19 @@ async function performOnConsumer(api: JetStreamApi, change: ConsumerChange, anno
 }
 
 /** @throws CliError (8) if a changed field does not have the new value */
-async function checkSaved(change: StreamChange | ConsumerChange, read: () => Promise<{config: Json}>): Promise<void> {
+async function checkSaved(
+  change: StreamChange | ConsumerChange,
+  read: () => Promise<{config: Json}>,
+): Promise<void> {
   if (!change.after || change.differences.length === 0) return
+
   const saved = await read()
   const requested = change.differences.map(({field}) => field)
-  const ignored = differences(saved.config, change.after, getAssetFields(change)).filter(({field}) =>
-    requested.includes(field),
+  const ignored = differences(saved.config, change.after, getAssetFields(change)).filter(
+    ({field}) => requested.includes(field),
   )
   if (ignored.length === 0) return
+
   const fields = ignored.map(({field}) => field).join(', ')
   throw conflict(`the server ignored ${fields}, or somebody else changed it at the same time`)
 }
@@ -95,17 +105,28 @@ async function checkSaved(change: StreamChange | ConsumerChange, read: () => Pro
 async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Promise<void> {
   const {data, revision: expected} = value
   const bucket = Bucket.assume(api, toBucketName(KV, stream)!)
-  const saved = expected === undefined ? createValue(bucket, key, data, {}) : putValue(bucket, key, data, {expected})
+  const saved =
+    expected === undefined
+      ? createValue(bucket, key, data, {})
+      : putValue(bucket, key, data, {expected})
   await saved.catch((error) => {
     if (describeError(error).exitCode !== ExitCode.Conflict) throw error
     throw conflict(expected === undefined ? 'it was created meanwhile' : 'it was changed meanwhile')
   })
 }
 
-async function addStream(api: JetStreamApi, config: StreamConfig, announcement: Announcement): Promise<void> {
-  const created = await createStream(api, {...config, sealed: false}, announcement, {requestWindow: true})
+async function addStream(
+  api: JetStreamApi,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<void> {
+  const created = await createStream(api, {...config, sealed: false}, announcement, {
+    requestWindow: true,
+  })
   // Servers refuse to create a sealed stream.
-  if (config.sealed) await updateStream(api, created.config, {...created.config, sealed: true}, announcement)
+  if (config.sealed) {
+    await updateStream(api, created.config, {...created.config, sealed: true}, announcement)
+  }
 }
 
 /** Servers refuse to change the number of replicas and the placement at once (10123). */
@@ -118,8 +139,16 @@ async function updateInSteps(
   const isMoved = !sameValue(before.placement ?? {}, after.placement ?? {})
   const isScaled = before.num_replicas !== after.num_replicas
   let current = before
-  if (isMoved && isScaled)
-    current = await updateWhenReady(api, before, {...after, placement: before.placement}, announcement)
+
+  if (isMoved && isScaled) {
+    current = await updateWhenReady(
+      api,
+      before,
+      {...after, placement: before.placement},
+      announcement,
+    )
+  }
+
   await updateWhenReady(api, current, after, announcement)
 }
 

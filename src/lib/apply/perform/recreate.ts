@@ -11,14 +11,20 @@ import {deleteConsumer, deleteStream} from '../../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../jetstream/make-stream.ts'
 import {unreachable} from '../../jetstream/pages.ts'
 import {isServerAtLeast} from '../../jetstream/requirements.ts'
-import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../jetstream/streams.ts'
 import {counted} from '../../output/human.ts'
 import type {ConsumerChange, StreamChange} from '../plan/change.ts'
 import {gainedSubjects} from '../plan/relations.ts'
 import {rehearse} from './rehearse.ts'
 import {createDeadline, remove, retryUntil} from './retry.ts'
 
-const defined = (configs: (ConsumerConfig | undefined)[]) => configs.filter((config) => config !== undefined)
+const defined = (configs: (ConsumerConfig | undefined)[]) =>
+  configs.filter((config) => config !== undefined)
 
 /** A consumer before and after its stream is created again. Without `after`, it is deleted. */
 type Pair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
@@ -27,8 +33,9 @@ type Pair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
 export class DeletedError extends CliError {}
 
 /**
- * Deletes a stream and creates it again with other settings and all its consumers. Nothing is deleted before the server
- * has accepted the same configuration under another name. If creating then fails, the old configuration is restored.
+ * Deletes a stream and creates it again with other settings and all its consumers. Nothing is
+ * deleted before the server has accepted the same configuration under another name. If creating
+ * then fails, the old configuration is restored.
  *
  * @param changes the changes of its consumers
  * @throws CliError that describes the lost data; a DeletedError if the stream could not be restored
@@ -41,18 +48,24 @@ export async function recreateStream(
 ): Promise<void> {
   const before = withoutServerMetadata(change.before as StreamConfig)
   const after = withoutServerMetadata(change.after as StreamConfig)
+
   const {name} = before
   for (const subject of gainedSubjects(change)) {
     const owner = (await streamNames(api, subject)).find((other) => other !== name)
-    if (owner) throw new CliError(`not deleted, because ${subject} is already stored by stream ${owner}`)
+    if (owner) {
+      throw new CliError(`not deleted, because ${subject} is already stored by stream ${owner}`)
+    }
   }
+
   const pairs = await consumersOf(api, name, changes)
   await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
   const canContinue = (await isServerAtLeast(api, '2.10.0')) && !change.fixed.includes('first_seq')
   const {state} = (await checkUnchanged(api, change, change))!
+
   // What others changed during the rehearsal would be lost.
-  if (!isDeepStrictEqual(await consumersOf(api, name, changes), pairs))
+  if (!isDeepStrictEqual(await consumersOf(api, name, changes), pairs)) {
     throw conflict('not deleted, because its consumers were changed meanwhile')
+  }
 
   const existing = defined(pairs.map((pair) => pair.before))
   const lost = `${counted(state.messages, 'message')} and the positions of ${counted(existing.length, 'consumer')}`
@@ -61,31 +74,49 @@ export async function recreateStream(
     const reason = describeError(error).message
     throw new DeletedError(`it may be deleted, with ${lost}: ${reason}`, {result: file})
   })
+
   const next = canContinue ? plus(state.last_seq, 1) : 0
   try {
     await createOrFind(api, after, next, announcement)
   } catch (error) {
     const reason = describeError(error).message
     await createOrFind(api, before, next, announcement).catch(() => {
-      throw new DeletedError(`deleted, with ${lost}, and could not be created again: ${reason}`, {result: file})
+      throw new DeletedError(`deleted, with ${lost}, and could not be created again: ${reason}`, {
+        result: file,
+      })
     })
+
     const old = pairs.map((pair) => ({...pair, after: pair.before}))
     await createConsumers(api, name, old, announcement)
-    throw new CliError(`could not be created again, and has its old configuration without ${lost}: ${reason}`)
+    throw new CliError(
+      `could not be created again, and has its old configuration without ${lost}: ${reason}`,
+    )
   }
+
   await createConsumers(api, name, pairs, announcement)
 }
 
-/** @throws CliError if not all consumers are known, or (8) if one was changed since the changes were planned */
-async function consumersOf(api: JetStreamApi, stream: string, changes: ConsumerChange[]): Promise<Pair[]> {
+/**
+ * @throws CliError if not all consumers are known, or (8) if one was changed since the changes were
+ *   planned
+ */
+async function consumersOf(
+  api: JetStreamApi,
+  stream: string,
+  changes: ConsumerChange[],
+): Promise<Pair[]> {
   const listing = await listReachableConsumers(api, stream)
   const [missing] = unreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
+
   const changed = changes.find(({consumer, before}) => {
     const current = listing.items.find(({name}) => name === consumer)?.config
     return before && current ? !isSameConfig('consumer', current, before) : before !== current
   })
-  if (changed) throw conflict(`not deleted, because its consumer ${changed.consumer} was changed meanwhile`)
+  if (changed) {
+    throw conflict(`not deleted, because its consumer ${changed.consumer} was changed meanwhile`)
+  }
+
   const existing = listing.items
     // Servers create these themselves, for mirrors and sources.
     .filter(({config}) => !config.direct && !config.sourcing)
@@ -94,6 +125,7 @@ async function consumersOf(api: JetStreamApi, stream: string, changes: ConsumerC
       const before = withoutServerMetadata({...config, name})
       return {name, before, after: change ? change.after : before}
     })
+
   const added = changes.filter(({before}) => !before)
   return [...existing, ...added.map(({consumer, after}) => ({name: consumer, after}))]
 }
@@ -101,8 +133,8 @@ async function consumersOf(api: JetStreamApi, stream: string, changes: ConsumerC
 /**
  * Creates a stream, unless an attempt without a response did.
  *
- * @param next the sequence of its first message, 0 for the default. Mirrors of the deleted stream would skip messages
- *   whose sequences are lower than before
+ * @param next the sequence of its first message, 0 for the default. Mirrors of the deleted stream
+ *   would skip messages whose sequences are lower than before
  */
 async function createOrFind(
   api: JetStreamApi,
@@ -116,12 +148,20 @@ async function createOrFind(
   await retryUntil(deadline, create).catch(async (error) => {
     const found = await retryUntil(deadline, () => ifFound(streamInfo(api, config.name)))
     // Another client could have created the stream.
-    if (!found || !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false}))
+    if (
+      !found ||
+      !isSameConfig('stream', {...found.config, ...first}, {...config, ...first, sealed: false})
+    ) {
       throw error
+    }
   })
+
   // The server needs first_seq only to create the stream.
-  if (first.first_seq || config.sealed)
-    await retryUntil(deadline, () => updateStream(api, {...config, sealed: false}, config, announcement))
+  if (first.first_seq || config.sealed) {
+    await retryUntil(deadline, () =>
+      updateStream(api, {...config, sealed: false}, config, announcement),
+    )
+  }
 }
 
 /** @throws CliError that names the consumers that could not be created */
@@ -135,13 +175,18 @@ async function createConsumers(
   const deadline = createDeadline(api)
   for (const {name, before, after} of pairs) {
     if (!after) continue
-    const create = (config: Json) => retryUntil(deadline, () => putConsumer(api, stream, config, announcement))
+
+    const create = (config: Json) =>
+      retryUntil(deadline, () => putConsumer(api, stream, config, announcement))
     await create(after).catch(async (error) => {
       const restored = before && (await create(before).catch(() => undefined))
       const result = restored ? 'has its old configuration' : 'is deleted'
-      failed.push(`consumer ${name} ${result}, because it could not be created again: ${describeError(error).message}`)
+      failed.push(
+        `consumer ${name} ${result}, because it could not be created again: ${describeError(error).message}`,
+      )
     })
   }
+
   if (failed.length > 0) throw new CliError(failed.join('; '), {exitCode: ExitCode.Partial})
 }
 
@@ -154,7 +199,9 @@ export async function recreateConsumer(
 ): Promise<void> {
   const {consumer, before, after} = change
   const stream = withoutServerMetadata(config)
-  // Rehearse with all consumers: their number is limited, and those of a work queue must not select the same messages.
+
+  // Rehearse with all consumers: their number is limited, and those of a work queue must not select
+  // the same messages.
   const all = await consumersOf(api, stream.name, [change])
   await accepted(rehearse(api, stream, stream, defined(all.map((pair) => pair.after))))
   await checkUnchanged(api, change, change)

@@ -21,9 +21,10 @@ export const isTemporary = ({name, description}: StreamConfig): boolean =>
   name.startsWith(TEMPORARY) && description === DESCRIPTION
 
 /**
- * Creates a stream with its consumers under a temporary name and deletes it, to learn whether the server accepts the
- * configuration. The temporary stream neither receives nor sends messages: no other stream or client uses its subjects,
- * and nothing answers the requests for its mirror and sources.
+ * Creates a stream with its consumers under a temporary name and deletes it, to learn whether the
+ * server accepts the configuration. The temporary stream neither receives nor sends messages: no
+ * other stream or client uses its subjects, and nothing answers the requests for its mirror and
+ * sources.
  *
  * @param before the stream that will be deleted first, whose reserved space is available then
  * @throws as createStream and putConsumer
@@ -37,18 +38,28 @@ export async function rehearse(
   const name = `${TEMPORARY}${Math.random().toString(36).slice(2, 12)}`
   const config = isolated(after, name)
   const own = Announcement.forOwnData(name)
+
   try {
     await createStream(api, config, own).catch((error) => {
       const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
       if (!isShort || !sharesSpace(before, after)) throw error
-      return createStream(api, {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)}, own)
+      return createStream(
+        api,
+        {...config, max_bytes: greatest(minus(after.max_bytes!, before.max_bytes!), 1)},
+        own,
+      )
     })
-    for (const consumer of consumers) await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
+    for (const consumer of consumers) {
+      await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
+    }
   } finally {
     await remove(api, () => deleteStream(api, name, own)).catch((error) => {
-      throw new CliError(`the temporary stream ${name} could not be deleted: ${describeError(error).message}`, {
-        hint: `delete it: nats stream rm ${name}`,
-      })
+      throw new CliError(
+        `the temporary stream ${name} could not be deleted: ${describeError(error).message}`,
+        {
+          hint: `delete it: nats stream rm ${name}`,
+        },
+      )
     })
   }
 }
@@ -68,6 +79,7 @@ function isolated(config: StreamConfig, name: string): StreamConfig {
     src: src && `${name}.${src}`,
     dest: dest && `${name}.${dest}`,
   })
+
   return {
     ...config,
     name,

@@ -35,14 +35,17 @@ export type KeyChange = Planned & {
   stream: string
   consumer?: undefined
   key: string
-  /** The value to write, which can be a secret, and the revision that it replaces, if there is one. */
+  /**
+   * The value to write, which can be a secret, and the revision that it replaces, if there is one.
+   */
   value: {data: Buffer; revision?: Integer}
 }
 
 export const isStreamChange = (change: Change): change is StreamChange => change.kind === 'stream'
 
 /** The name of a bucket, object store or stream, without the prefix of the stream. */
-const ownName = (stream: string): string => toBucketName(KV, stream) ?? toBucketName(OBJECT, stream) ?? stream
+const ownName = (stream: string): string =>
+  toBucketName(KV, stream) ?? toBucketName(OBJECT, stream) ?? stream
 
 /** Sorts changes by the names in the files. Consumers and keys follow their stream. */
 export function inNameOrder<C extends Change>(changes: C[]): C[] {

@@ -6,7 +6,14 @@ import {compare, parseSemVer} from '../../wire/internals.ts'
 import type {Asset} from '../config/defaults.ts'
 
 /** @param after the wanted configuration */
-type Rule = true | ((old: unknown, fresh: unknown, isOlderThan: (version: string) => boolean, after: Json) => boolean)
+type Rule =
+  | true
+  | ((
+      old: unknown,
+      fresh: unknown,
+      isOlderThan: (version: string) => boolean,
+      after: Json,
+    ) => boolean)
 const cannotDisable: Rule = (old) => old === true
 const isWorkQueue = (value: unknown) => value === 'workqueue'
 
@@ -16,7 +23,8 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
     storage: true,
     retention: (old, fresh, isOlder) => isWorkQueue(old) || isWorkQueue(fresh) || isOlder('2.10.0'),
     max_consumers: (_old, _fresh, isOlder) => isOlder('2.12.4'),
-    // A mirror can only become an ordinary stream. The keys of a bucket would keep their old subjects.
+    // A mirror can only become an ordinary stream. The keys of a bucket would keep their old
+    // subjects.
     mirror: (_old, _fresh, isOlder, {name, mirror}) =>
       !isZero(mirror) || isOlder('2.12.0') || String(name).startsWith(KV.prefix),
     // Servers accept a higher sequence, and remove all messages below it at their next start.
@@ -24,7 +32,8 @@ const FIXED: {stream: {[field: string]: Rule}; consumer: {[field: string]: Rule}
     republish: (_old, _fresh, isOlder) => isOlder('2.10.0'),
     persist_mode: true,
     allow_msg_counter: true,
-    allow_msg_ttl: (old, _fresh, isOlder) => old === true || (!isOlder('2.11.0') && isOlder('2.11.2')),
+    allow_msg_ttl: (old, _fresh, isOlder) =>
+      old === true || (!isOlder('2.11.0') && isOlder('2.11.2')),
     allow_msg_schedules: cannotDisable,
     deny_delete: cannotDisable,
     deny_purge: cannotDisable,

@@ -20,10 +20,17 @@ export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<
     async (stream) => {
       const info = await ifFound(streamInfo(api, stream))
       if (!info || !isTemporary(info.config)) return
+
       const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')
       if (age < MIN_AGE_MS) return
+
       const removal = {kind: 'stream', stream, action: 'delete', before: info.config} as const
-      found.push({...removal, ...(await estimateLoss(api, removal, info)), differences: [], fixed: []})
+      found.push({
+        ...removal,
+        ...(await estimateLoss(api, removal, info)),
+        differences: [],
+        fixed: [],
+      })
     },
   )
   return found

@@ -6,17 +6,31 @@ import {streamNames} from '../../jetstream/streams.ts'
 import {overlap} from '../../message/subject.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
 import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
-import {createReleaseFinder, gainedSubjects, listStoredSubjects, releasedSubjects} from './relations.ts'
+import {
+  createReleaseFinder,
+  gainedSubjects,
+  listStoredSubjects,
+  releasedSubjects,
+} from './relations.ts'
 
 const REQUESTS = 32
 
-/** Adds a problem to changes with a subject that another stream stores: the server would refuse them. */
+/**
+ * Adds a problem to changes with a subject that another stream stores: the server would refuse
+ * them.
+ */
 export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promise<void> {
   const streams = changes.filter(isStreamChange)
   const byName = new Map(streams.map((change) => [change.stream, change]))
-  const gained = streams.flatMap((change) => gainedSubjects(change).map((subject) => ({change, subject})))
+  const gained = streams.flatMap((change) =>
+    gainedSubjects(change).map((subject) => ({change, subject})),
+  )
+
   const created = new SubjectIndex<StreamChange>()
-  for (const {change, subject} of gained) if (change.action === 'create') created.add(subject, change)
+  for (const {change, subject} of gained) {
+    if (change.action === 'create') created.add(subject, change)
+  }
+
   await forEachConcurrently(gained, REQUESTS, async ({change, subject}) => {
     const existing = (await ifPermitted(streamNames(api, subject))) ?? []
     const owner = existing.find((name) => {
@@ -24,6 +38,7 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
       const remaining = other && !other.forbidden ? listStoredSubjects(other.after) : [subject]
       return name !== change.stream && remaining.some((one) => overlap(one, subject))
     })
+
     const other = firstOther(created.overlapping(subject), change)
     if (owner !== undefined) change.problem ??= `${subject} is already stored by stream ${owner}`
     else if (other) change.problem ??= `${subject} is also a subject of stream ${other.stream}`
@@ -37,8 +52,8 @@ function firstOther(changes: Iterable<StreamChange>, own: StreamChange): StreamC
 }
 
 /**
- * Finds subjects that move from one stream to another. Adds a problem to streams that exchange subjects, because the
- * server cannot change them at the same time.
+ * Finds subjects that move from one stream to another. Adds a problem to streams that exchange
+ * subjects, because the server cannot change them at the same time.
  */
 function findMoves(streams: StreamChange[]): void {
   const releasing = createReleaseFinder(streams)
@@ -51,7 +66,10 @@ function findMoves(streams: StreamChange[]): void {
   }
 }
 
-/** The cycle of changes in which each needs a subject of the next; undefined if the change is in no cycle. */
+/**
+ * The cycle of changes in which each needs a subject of the next; undefined if the change is in no
+ * cycle.
+ */
 function cycleOf(
   change: StreamChange,
   releasing: (change: StreamChange) => StreamChange[],
@@ -73,11 +91,15 @@ function cycleOf(
 function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
   const [first, ...others] = inNameOrder(cycle) as [StreamChange, ...StreamChange[]]
   if (change !== first) return `it exchanges subjects with stream ${first.stream}: see there`
+
   const released = releasedSubjects(first)
   const kept = listStoredSubjects(first.before).filter((subject) => !released.includes(subject))
+
   // The subject of a stream without subjects is its name.
   const subjects = (kept.length > 0 ? kept : [first.stream]).join(',')
-  const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects].map(shellWord).join(' ')
+  const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects]
+    .map(shellWord)
+    .join(' ')
   const names = list(others.map(({stream}) => stream))
   return `it exchanges subjects with ${names}: run \`${command}\`, then apply again (${list(released)} is not stored in between)`
 }

@@ -13,7 +13,10 @@ import type {Keys} from '../read/keys.ts'
 import type {Wanted} from '../read/read.ts'
 import {type Change, isStreamChange, type KeyChange} from './change.ts'
 
-/** If the bucket has more than this many times as many keys as the files, only the wanted keys are read. */
+/**
+ * If the bucket has more than this many times as many keys as the files, only the wanted keys are
+ * read.
+ */
 const MANY_OTHERS = 10
 /** The maximum number of keys that are selected at once. */
 const MAX_FILTERS = 100
@@ -34,11 +37,13 @@ export async function planKeys(
   const found: KeyChange[] = []
   for (const [stream, {keys, preventUpdate}] of wanted) {
     if (!keys?.size) continue
+
     const info = streams.get(stream)
     const change = changes.filter(isStreamChange).find((one) => one.stream === stream)
     const config = change?.after ?? info!.config
     const isDeleted = change?.action === 'recreate' && !change.forbidden
     const hasKeys = info && !isDeleted && !config.mirror
+
     const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, warn) : undefined
     for (const [key, data] of keys) {
       const revision = current?.get(key)
@@ -60,7 +65,10 @@ export async function planKeys(
   return found
 }
 
-/** Returns the revisions of the wanted keys that have a value, or `same` instead if it is the wanted value. */
+/**
+ * Returns the revisions of the wanted keys that have a value, or `same` instead if it is the wanted
+ * value.
+ */
 async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => void) {
   const found = new Map<string, Integer | 'same'>()
   const message: Receiver['message'] = (frame, delivered) => {
@@ -68,13 +76,18 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
     const data = keys.get(key)
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }
+
   const scan = (selected: string[]) => scanKeys(bucket, {message}, {keys: selected, warn})
   if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
     await scan([])
     return found
   }
+
   const names = [...keys.keys()]
-  for (let from = 0; from < names.length; from += MAX_FILTERS) await scan(names.slice(from, from + MAX_FILTERS))
+  for (let from = 0; from < names.length; from += MAX_FILTERS) {
+    await scan(names.slice(from, from + MAX_FILTERS))
+  }
+
   return found
 }
 

@@ -35,7 +35,10 @@ type Given = {
 type PlanOptions = {
   /** The name of the set with which new streams and consumers are marked. */
   set?: string
-  /** Delete streams and consumers that an earlier run with this set created and that are not in the files. */
+  /**
+   * Delete streams and consumers that an earlier run with this set created and that are not in the
+   * files.
+   */
   prune?: boolean
   /** Receives warnings about interruptions while keys are read. */
   warn?: (text: string) => void
@@ -51,8 +54,10 @@ export async function planChanges(
   wanted: Wanted,
   {set, prune, warn = () => {}}: PlanOptions,
 ): Promise<Change[]> {
-  if (prune && wanted.size === 0)
+  if (prune && wanted.size === 0) {
     throw new UsageError('--prune: the files define nothing, so it would delete the whole set')
+  }
+
   const version = await jetstreamVersion(api)
   if (set !== undefined) checkVersion(version, [{what: '--set', version: '2.10.0'}])
   const streams = new Map<string, StreamInfo>()
@@ -63,15 +68,21 @@ export async function planChanges(
 
   const limited = await withRequiredLimits(api, wanted, streams)
   const changes = await findLeftovers(api, wanted)
-  await forEachConcurrently(assetsOf(limited, streams), REQUESTS, async ({asset, config, own, parent}) => {
-    const {stream, consumer} = asset
-    const info = streams.get(stream)
-    const existing = consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
-    const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
-    if (!compared) return
-    const change = {...compared, ...(await estimateLoss(api, compared, info))}
-    changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
-  })
+  await forEachConcurrently(
+    assetsOf(limited, streams),
+    REQUESTS,
+    async ({asset, config, own, parent}) => {
+      const {stream, consumer} = asset
+      const info = streams.get(stream)
+      const existing =
+        consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
+      const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
+      if (!compared) return
+
+      const change = {...compared, ...(await estimateLoss(api, compared, info))}
+      changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
+    },
+  )
   if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
   await protectAffected(api, changes, wanted, streams)
   await findOverlaps(api, changes)
@@ -82,8 +93,13 @@ export async function planChanges(
 /** @throws CliError (3) for consumers of a stream that neither exists nor is in the files */
 function assetsOf(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
   return [...wanted].flatMap(([stream, {config, consumers, ...own}]) => {
-    if (!config && !streams.has(stream))
-      throw new CliError(`stream ${stream} does not exist, and the files have only consumers of it`, {exitCode: 3})
+    if (!config && !streams.has(stream)) {
+      throw new CliError(
+        `stream ${stream} does not exist, and the files have only consumers of it`,
+        {exitCode: 3},
+      )
+    }
+
     const existing = streams.get(stream)?.config
     const parent = config ? configure({stream}, existing, config) : existing
     const inner = [...consumers].map(
@@ -98,11 +114,19 @@ function assetsOf(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
   })
 }
 
-/** `prevent_delete` of a consumer also protects its stream from being created again or from deleting consumers. */
-function ownOrInherited({kind, stream, action, positions}: Change, own: Protection, wanted: Wanted): Protection {
+/**
+ * `prevent_delete` of a consumer also protects its stream from being created again or from deleting
+ * consumers.
+ */
+function ownOrInherited(
+  {kind, stream, action, positions}: Change,
+  own: Protection,
+  wanted: Wanted,
+): Protection {
   const endangersConsumers = kind === 'stream' && (action === 'recreate' || positions > 0)
   const isNeeded =
-    endangersConsumers && [...wanted.get(stream)!.consumers.values()].some((inner) => inner.preventDelete)
+    endangersConsumers &&
+    [...wanted.get(stream)!.consumers.values()].some((inner) => inner.preventDelete)
   return isNeeded ? {...own, preventDelete: true} : own
 }
 
@@ -119,9 +143,13 @@ function compareAsset(
   const after = withMarks(configure(asset, before, given, parent), before, set, own)
   const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'}
   if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
+
   const found = differences(before, after, getAssetFields(asset))
   if (found.length === 0) return undefined
-  const fixed = found.filter((difference) => isFixed(asset, difference, version, after)).map(({field}) => field)
+
+  const fixed = found
+    .filter((difference) => isFixed(asset, difference, version, after))
+    .map(({field}) => field)
   const action = fixed.length > 0 ? 'recreate' : 'update'
   return {...subject, action, before, after, differences: found, fixed} as Compared
 }

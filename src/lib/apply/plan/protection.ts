@@ -9,19 +9,27 @@ import type {Change, ConsumerChange, StreamChange} from './change.ts'
 /** The metadata key that marks streams and consumers of a set that `--prune` must not delete. */
 export const PREVENT_DELETE = 'nats-cli-prevent-delete'
 
-const metadataOf = (config: Json | undefined): Json => (isObject(config?.metadata) ? config.metadata : {})
+const metadataOf = (config: Json | undefined): Json =>
+  isObject(config?.metadata) ? config.metadata : {}
 
-export const isMarked = (config: Json | undefined): boolean => metadataOf(config)[PREVENT_DELETE] === 'true'
+export const isMarked = (config: Json | undefined): boolean =>
+  metadataOf(config)[PREVENT_DELETE] === 'true'
 
 /**
- * Adds the set and the protection from deletion to the metadata. Streams and consumers without a set have no marks,
- * because `--prune` ignores them.
+ * Adds the set and the protection from deletion to the metadata. Streams and consumers without a
+ * set have no marks, because `--prune` ignores them.
  *
  * @param set the set for a new stream or consumer
  */
-export function withMarks(after: Json, before: Json | undefined, set: string | undefined, own: Protection): Json {
+export function withMarks(
+  after: Json,
+  before: Json | undefined,
+  set: string | undefined,
+  own: Protection,
+): Json {
   const owner = before ? metadataOf(before)[SET] : set
   if (owner === undefined) return after
+
   const isKept = before && (own.preventUpdate || own.preventDelete === undefined)
   const isProtected = isKept ? isMarked(before) : own.preventDelete
   const {[PREVENT_DELETE]: _, ...metadata} = metadataOf(after)
@@ -43,12 +51,14 @@ export function forbiddenBy(
   if (action === 'create') return undefined
   if (own.preventUpdate && action !== 'delete') return 'prevent_update'
   const preventDelete = own.preventDelete ?? isMarked(before)
-  return preventDelete && (action !== 'update' || messages > 0 || positions > 0) ? 'prevent_delete' : undefined
+  return preventDelete && (action !== 'update' || messages > 0 || positions > 0)
+    ? 'prevent_delete'
+    : undefined
 }
 
 /**
- * Forbids the changes that delete data of a protected stream, although they are about something else: a consumer of it,
- * or another stream that copies from it.
+ * Forbids the changes that delete data of a protected stream, although they are about something
+ * else: a consumer of it, or another stream that copies from it.
  *
  * @param streams the streams that were read so far
  */
@@ -59,7 +69,8 @@ export async function protectAffected(
   streams: Map<string, StreamInfo>,
 ): Promise<void> {
   const read = async (name: string) => streams.get(name) ?? (await ifFound(streamInfo(api, name)))
-  const isProtected = async (name: string) => wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
+  const isProtected = async (name: string) =>
+    wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
 
   for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
     const affected = [...(change.otherStreams ?? [])]

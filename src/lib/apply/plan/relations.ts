@@ -5,7 +5,9 @@ import {SubjectIndex} from '../../message/subject-index.ts'
 
 type Changed = {before?: Json; after?: Json}
 
-/** The subjects that a stream stores. Without subjects, mirror and sources, its subject is its name. */
+/**
+ * The subjects that a stream stores. Without subjects, mirror and sources, its subject is its name.
+ */
 export function listStoredSubjects(config: Json | undefined): string[] {
   if (!config) return []
   const {name, subjects, mirror, sources} = config as StreamConfig
@@ -24,18 +26,24 @@ export function gainedSubjects({before, after}: Changed): string[] {
 }
 
 /**
- * Returns a function that finds the changes that must release a subject before another change can add it to its stream.
- * A subject belongs to one stream at a time.
+ * Returns a function that finds the changes that must release a subject before another change can
+ * add it to its stream. A subject belongs to one stream at a time.
  */
 export function createReleaseFinder<T extends Changed>(changes: T[]): (change: T) => T[] {
   const released = new SubjectIndex<T>()
-  for (const change of changes) for (const subject of releasedSubjects(change)) released.add(subject, change)
+  for (const change of changes) {
+    for (const subject of releasedSubjects(change)) released.add(subject, change)
+  }
+
   return (change) => {
-    const found = new Set(gainedSubjects(change).flatMap((subject) => [...released.overlapping(subject)]))
+    const found = new Set(
+      gainedSubjects(change).flatMap((subject) => [...released.overlapping(subject)]),
+    )
     found.delete(change)
     return [...found]
   }
 }
 
 /** The subjects that a change removes from a stream. */
-export const releasedSubjects = ({before, after}: Changed): string[] => gainedSubjects({before: after, after: before})
+export const releasedSubjects = ({before, after}: Changed): string[] =>
+  gainedSubjects({before: after, after: before})

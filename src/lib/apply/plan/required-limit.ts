@@ -5,8 +5,8 @@ import type {StreamInfo} from '../../jetstream/streams.ts'
 import type {Wanted} from '../read/read.ts'
 
 /**
- * Adds the size limit of `stream add --defaults` if the account requires one: to new streams without `max_bytes`, and
- * where it is null.
+ * Adds the size limit of `stream add --defaults` if the account requires one: to new streams
+ * without `max_bytes`, and where it is null.
  *
  * @param existing the streams on the server
  */
@@ -17,8 +17,10 @@ export async function withRequiredLimits(
 ): Promise<Wanted> {
   const open = [...wanted].filter(
     ([name, {config}]) =>
-      config && (config.max_bytes === null || (config.max_bytes === undefined && !existing.has(name))),
+      config &&
+      (config.max_bytes === null || (config.max_bytes === undefined && !existing.has(name))),
   )
+
   const account = open.length > 0 ? await ifPermitted(accountInfo(api)) : undefined
   if (!account) return wanted
 
@@ -26,8 +28,10 @@ export async function withRequiredLimits(
   for (const [name, stream] of open) {
     const replicas = stream.config?.num_replicas || existing.get(name)?.config.num_replicas || 1
     const {limits} = account.tiers?.[`R${replicas}`] ?? account
-    if (limits?.max_bytes_required)
+    if (limits?.max_bytes_required) {
       limited.set(name, {...stream, config: {...stream.config, max_bytes: DEFAULT_MAX_BYTES}})
+    }
   }
+
   return limited
 }

@@ -24,7 +24,10 @@ export const BUCKET_NAMES: {[field: string]: string} = {
 const bucketDialect = createDialect((fields) => {
   const names = Object.fromEntries(dialect(fields))
   if (fields !== STREAM_FIELDS) return names
-  return {...names, ...Object.fromEntries(Object.entries(BUCKET_NAMES).map(([field, name]) => [name, field]))}
+  return {
+    ...names,
+    ...Object.fromEntries(Object.entries(BUCKET_NAMES).map(([field, name]) => [name, field])),
+  }
 })
 
 /** The sections of a file, with the prefix of their streams. */
@@ -44,16 +47,22 @@ export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
   const {document} = source
   if (document.isNull(root)) return []
   // `kv ls --json` prints a list.
-  if (document.isList(root)) return document.items(root, 'the file').flatMap((item) => readRoot(source, item))
+  if (document.isList(root)) {
+    return document.items(root, 'the file').flatMap((item) => readRoot(source, item))
+  }
+
   const entries = document.entries(root, 'the file')
   if (isResource(entries)) return readResource(source, entries)
   if (entries.has('config')) return readInfo(source, entries)
+
   const keys = Object.keys(SECTIONS)
   if (!keys.some((key) => entries.has(key))) {
-    if (['durable_name', 'ack_policy', 'deliver_policy'].some((key) => entries.has(key)))
+    if (['durable_name', 'ack_policy', 'deliver_policy'].some((key) => entries.has(key))) {
       return readConsumerFile(source, root, entries)
+    }
     if (entries.has('name')) return readStream(source, root, SECTIONS.streams)
   }
+
   checkTopLevel(source, root, entries)
   checkContext(source, entries.get('context'))
   return Object.entries(SECTIONS).flatMap(([key, section]) => {
@@ -63,21 +72,34 @@ export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
 }
 
 /** Adds errors for keys at the top of a file that have no meaning there. */
-function checkTopLevel({document}: FileReading, root: YamlValue, entries: Map<string, YamlEntry>): void {
+function checkTopLevel(
+  {document}: FileReading,
+  root: YamlValue,
+  entries: Map<string, YamlEntry>,
+): void {
   const sections = Object.keys(SECTIONS)
   const known = [...sections, 'context']
   const ofStreams = [...dialect(STREAM_FIELDS).keys(), 'consumers']
+
   // Keys with x- are for anchors, as in Docker Compose.
   const own = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
-  if (own.size > 0 && ![...own.keys()].some((key) => ofStreams.includes(key) || nearest(key, known))) {
-    document.fault(root.at, `this file is for another program: it has none of ${list(sections)}; leave it out`)
+  if (
+    own.size > 0 &&
+    ![...own.keys()].some((key) => ofStreams.includes(key) || nearest(key, known))
+  ) {
+    document.fault(
+      root.at,
+      `this file is for another program: it has none of ${list(sections)}; leave it out`,
+    )
     return
   }
+
   for (const [key, {keyAt}] of own) {
     if (!ofStreams.includes(key)) continue
     document.fault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
     own.delete(key)
   }
+
   document.checkKeys(own, known, 'the file')
 }
 
@@ -95,33 +117,59 @@ function itemsOf({document}: FileReading, list: YamlEntry): YamlValue[] {
 function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
   const wanted = entry && readText(source, entry, 'context')
   if (wanted === undefined || wanted === source.context) return
+
   const used =
-    source.context === undefined ? 'the server is not that of a context' : `${quote(source.context)} is in use`
+    source.context === undefined
+      ? 'the server is not that of a context'
+      : `${quote(source.context)} is in use`
   const fix = `pass --context ${wanted || 'NAME'}, and neither --server nor NATS_URL`
-  source.document.fault(entry!.at, `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`)
+  source.document.fault(
+    entry!.at,
+    `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,
+  )
 }
 
 /** Reads the output of `stream info --json` or `consumer info --json`. */
 function readInfo(source: FileReading, entries: Map<string, YamlEntry>): Resolved[] {
   const config = entries.get('config')!
   const stream = entries.get('stream_name')
-  if (stream) return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
-  const read = readFields({...source, dialect}, config, STREAM_FIELDS, 'the configuration of the stream')
+  if (stream) {
+    return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
+  }
+
+  const read = readFields(
+    {...source, dialect},
+    config,
+    STREAM_FIELDS,
+    'the configuration of the stream',
+  )
   return [{stream: String(read.name ?? ''), config: read, at: config.at}]
 }
 
 /** Reads a file of `consumer add --output`, to which people add the name of the stream. */
-function readConsumerFile(source: FileReading, root: YamlValue, entries: Map<string, YamlEntry>): Resolved[] {
+function readConsumerFile(
+  source: FileReading,
+  root: YamlValue,
+  entries: Map<string, YamlEntry>,
+): Resolved[] {
   const stream = entries.get('stream_name')
   if (stream) return [readConsumer(source, root, source.document.text(stream, 'stream_name') ?? '')]
-  source.document.fault(root.at, 'the name of the stream is missing; add it to this consumer as stream_name')
+  source.document.fault(
+    root.at,
+    'the name of the stream is missing; add it to this consumer as stream_name',
+  )
   return []
 }
 
 function readConsumer(source: FileReading, value: YamlValue, stream: string): Resolved {
-  const read = readFields({...source, dialect}, value, CONSUMER_FIELDS, 'the configuration of the consumer', [
-    'stream_name',
-  ])
+  const read = readFields(
+    {...source, dialect},
+    value,
+    CONSUMER_FIELDS,
+    'the configuration of the consumer',
+    ['stream_name'],
+  )
+
   const consumer = String(read.name ?? read.durable_name ?? '')
   return {stream, consumer, config: {durable_name: null, ...read}, at: value.at}
 }
@@ -136,12 +184,14 @@ function readStream(
   const others = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
   const read = readFields(own, item, STREAM_FIELDS, what, others)
   const entries = document.entries(item, what)
+
   // An invalid name was reported already.
   if (entries.has('name') && read.name === undefined) return []
   const stream = `${prefix}${read.name ?? ''}`
   const fault = (problem: string) => document.fault(item.at, problem)
   const config = prefix ? bucketFields(stream, read, fault) : read
   const keys = others.includes('keys') ? entries.get('keys') : undefined
+
   const found = {
     stream,
     config,
@@ -149,12 +199,20 @@ function readStream(
     at: item.at,
     ...readProtection(own, entries, PROTECTION),
   }
+
   const consumers = entries.get('consumers')
   if (!consumers) return [found]
+
   const inner = itemsOf(source, consumers).map((entry): Resolved => {
     const read = readFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
     const protection = readProtection(own, document.entries(entry, 'a consumer'), PROTECTION)
-    return {stream, consumer: String(read.name ?? read.durable_name ?? ''), config: read, at: entry.at, ...protection}
+    return {
+      stream,
+      consumer: String(read.name ?? read.durable_name ?? ''),
+      config: read,
+      at: entry.at,
+      ...protection,
+    }
   })
   return [found, ...inner]
 }

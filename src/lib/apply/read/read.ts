@@ -23,8 +23,15 @@ const MAX_SHOWN = 30
 
 /** The wanted fields of a consumer. */
 export type WantedConsumer = Protection & {config: Json}
-/** The wanted fields of a stream and its consumers. Without `config`, only its consumers are in the files. */
-export type WantedStream = Protection & {config?: Json; consumers: Map<string, WantedConsumer>; keys?: Keys}
+/**
+ * The wanted fields of a stream and its consumers. Without `config`, only its consumers are in the
+ * files.
+ */
+export type WantedStream = Protection & {
+  config?: Json
+  consumers: Map<string, WantedConsumer>
+  keys?: Keys
+}
 /** By the name of the stream. */
 export type Wanted = Map<string, WantedStream>
 
@@ -44,14 +51,18 @@ type Options = {
 type Found = Located & {file: string; argument: number}
 
 /**
- * Reads files, folders and stdin (`-`). The fields of a later file override those of an earlier one for the same name.
+ * Reads files, folders and stdin (`-`). The fields of a later file override those of an earlier one
+ * for the same name.
  *
- * @throws UsageError with all errors, each with file, line and column; or if the files define nothing
+ * @throws UsageError with all errors, each with file, line and column; or if the files define
+ *   nothing
  */
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
   const candidates: ReadFile[] = []
   for (const [argument, path] of paths.entries()) {
-    for (const file of listFiles(path)) candidates.push(await readCandidate(file, path, argument, options))
+    for (const file of listFiles(path)) {
+      candidates.push(await readCandidate(file, path, argument, options))
+    }
   }
 
   const notes = new Set<string>()
@@ -66,14 +77,24 @@ export async function readManifests(paths: string[], options: Options): Promise<
     options.account,
   )
   const problems = [...files.flatMap((file) => file.problems), ...nameProblems(chosen)]
+
   if (problems.length > 0) {
     const more = problems.length - MAX_SHOWN
     const shown = more > 0 ? [...problems.slice(0, MAX_SHOWN), `and ${more} more`] : problems
-    throw new UsageError(shown.join('\n'), files.some((file) => file.isTemplate) ? TEMPLATE_HINT : HINT)
+    throw new UsageError(
+      shown.join('\n'),
+      files.some((file) => file.isTemplate) ? TEMPLATE_HINT : HINT,
+    )
   }
+
   for (const note of notes) options.notice(note)
-  if (chosen.length === 0)
-    throw new UsageError(`${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`, HINT)
+  if (chosen.length === 0) {
+    throw new UsageError(
+      `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
+      HINT,
+    )
+  }
+
   return merge(chosen)
 }
 
@@ -86,10 +107,16 @@ type ReadFile = Omit<FileCandidate, 'found'> & {
   error?: CliError
 }
 
-async function readCandidate(file: string, path: string, argument: number, options: Options): Promise<ReadFile> {
+async function readCandidate(
+  file: string,
+  path: string,
+  argument: number,
+  options: Options,
+): Promise<ReadFile> {
   const notes: string[] = []
   const valueFiles: string[] = []
   const candidate = {file, path, notes, valueFiles}
+
   const opened = (valueFile: string) => {
     valueFiles.push(valueFile)
     options.opened?.(valueFile)
@@ -97,16 +124,29 @@ async function readCandidate(file: string, path: string, argument: number, optio
 
   try {
     const text = await readInputText(file, {name: inputName(file)})
-    const {found, problems} = readFile(text, file, {...options, opened, notice: (note) => notes.push(note)})
+    const {found, problems} = readFile(text, file, {
+      ...options,
+      opened,
+      notice: (note) => notes.push(note),
+    })
+
     const located = found.map((one) => ({...one, file, argument}))
-    return {...candidate, found: located, problems, isTemplate: problems.length > 0 && isTemplate(text)}
+    return {
+      ...candidate,
+      found: located,
+      problems,
+      isTemplate: problems.length > 0 && isTemplate(text),
+    }
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return {...candidate, found: [], problems: [], error}
   }
 }
 
-/** Whether a text is a Helm template. Subject transforms also have functions in braces, such as `{{wildcard(1)}}`. */
+/**
+ * Whether a text is a Helm template. Subject transforms also have functions in braces, such as
+ * `{{wildcard(1)}}`.
+ */
 const isTemplate = (text: string) =>
   /\{\{(-|\s*([.$]|\/\*|(if|range|with|include|end|template|define|toYaml)\b))/.test(text)
 
@@ -127,9 +167,20 @@ export function readFile(
       opened?.(target)
       return readNamedBytes(target, {name: quote(path), maxSize: MAX_VALUE_SIZE})
     }
-    const source: FileReading = {document, env, context, readBytes, notice: (note) => notice(`${shown}: ${note}`)}
+
+    const source: FileReading = {
+      document,
+      env,
+      context,
+      readBytes,
+      notice: (note) => notice(`${shown}: ${note}`),
+    }
+
     const found = document.roots.flatMap((root) => readRoot(source, root))
-    return {found: found.map((one) => ({...one, place: document.place(one.at)})), problems: document.problems}
+    return {
+      found: found.map((one) => ({...one, place: document.place(one.at)})),
+      problems: document.problems,
+    }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     return {found: [], problems: [error.detail]}
@@ -142,7 +193,8 @@ function nameProblems(all: Found[]): string[] {
   return all.flatMap((found) => {
     const {stream, consumer, config, place} = found
     const name = formatAssetTitle(found)
-    const isOther = consumer !== undefined && config.durable_name && config.durable_name !== consumer
+    const isOther =
+      consumer !== undefined && config.durable_name && config.durable_name !== consumer
     const problem =
       nameProblem(stream, consumer) ??
       (isOther ? 'name and durable_name must be the same' : repetition(name, found, seen.get(name)))
@@ -151,12 +203,20 @@ function nameProblems(all: Found[]): string[] {
   })
 }
 
-/** Refuses a name that is repeated in a file, or in subfolders or resources that may be for different environments. */
-function repetition(name: string, {file, argument, resource}: Found, earlier: Found | undefined): string | undefined {
+/**
+ * Refuses a name that is repeated in a file, or in subfolders or resources that may be for
+ * different environments.
+ */
+function repetition(
+  name: string,
+  {file, argument, resource}: Found,
+  earlier: Found | undefined,
+): string | undefined {
   if (earlier?.argument !== argument) return undefined
   if (earlier.file === file) return `${name} is in this file twice`
-  if (resource && earlier.resource && resource !== earlier.resource)
+  if (resource && earlier.resource && resource !== earlier.resource) {
     return `${name} is also in the resource ${earlier.resource} (${earlier.place}); pass only the files for one`
+  }
   if (dirname(earlier.file) === dirname(file)) return undefined
   return `${name} is also in another folder (${earlier.place}); pass the folders one by one: -f base -f prod`
 }
@@ -169,12 +229,15 @@ function merge(all: Found[]): Wanted {
     wanted.set(stream, item)
     const {name: _, ...rest} = config
     if (isObject(rest.metadata)) rest.metadata = ownMetadata(rest)
+
     if (consumer === undefined) {
       protect(item, protection)
       item.config = override(item.config, rest)
       if (keys) item.keys = new Map([...(item.keys ?? []), ...keys])
     } else {
-      const inner: WantedConsumer = item.consumers.get(consumer) ?? {config: {durable_name: consumer}}
+      const inner: WantedConsumer = item.consumers.get(consumer) ?? {
+        config: {durable_name: consumer},
+      }
       item.consumers.set(consumer, inner)
       protect(inner, protection)
       inner.config = override(inner.config, rest)
@@ -190,7 +253,9 @@ function protect(item: Protection, {preventUpdate, preventDelete}: Protection): 
 
 function nameProblem(stream: string, consumer: string | undefined): string | undefined {
   try {
-    if (stream === '') return consumer === undefined ? 'the name is missing' : 'the name of the stream is missing'
+    if (stream === '') {
+      return consumer === undefined ? 'the name is missing' : 'the name of the stream is missing'
+    }
     checkName('stream', stream)
     if (consumer === '') return 'the name of the consumer is missing'
     if (consumer !== undefined) checkName('consumer', consumer)

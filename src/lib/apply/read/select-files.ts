@@ -16,33 +16,39 @@ export type FileCandidate = {
 type Notice = (text: string) => void
 
 /**
- * Leaves out the files in folders that are not meant as configuration: values of keys, and the files of other
- * environments.
+ * Leaves out the files in folders that are not meant as configuration: values of keys, and the
+ * files of other environments.
  *
  * @throws UsageError if it is unclear whether a subfolder is meant
  */
 export function selectFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
   const manifests = withoutValueFiles(all, notice)
   const folders = new Set(manifests.filter(({file, path}) => file !== path).map(({path}) => path))
-  const skipped = new Set([...folders].flatMap((folder) => findOverrides(folder, manifests, notice)))
+  const skipped = new Set(
+    [...folders].flatMap((folder) => findOverrides(folder, manifests, notice)),
+  )
   return manifests.filter((one) => !skipped.has(one))
 }
 
 function withoutValueFiles<T extends FileCandidate>(all: T[], notice: Notice): T[] {
   const values = new Set(
-    all.flatMap(({file, valueFiles}) => valueFiles.map(realPath).filter((value) => value !== realPath(file))),
+    all.flatMap(({file, valueFiles}) =>
+      valueFiles.map(realPath).filter((value) => value !== realPath(file)),
+    ),
   )
   return all.filter(({file, path, found}) => {
     if (file === path || !values.has(realPath(file))) return true
-    if (found.length > 0) notice(`${file}: read only as the value of a key; to apply it too, add -f ${file}`)
+    if (found.length > 0) {
+      notice(`${file}: read only as the value of a key; to apply it too, add -f ${file}`)
+    }
     return false
   })
 }
 
 /**
- * The files to leave out of a folder if other arguments name files in its subfolders: `-f nats -f nats/envs/prod.yaml`.
- * Those are read in the place of their own argument. Other subfolders that override the folder are for other
- * environments.
+ * The files to leave out of a folder if other arguments name files in its subfolders:
+ * `-f nats -f nats/envs/prod.yaml`. Those are read in the place of their own argument. Other
+ * subfolders that override the folder are for other environments.
  */
 function findOverrides(folder: string, all: FileCandidate[], notice: Notice): FileCandidate[] {
   const subfolderName = ({file}: FileCandidate) => relative(folder, file).split(sep).slice(0, -1)[0]
@@ -52,10 +58,15 @@ function findOverrides(folder: string, all: FileCandidate[], notice: Notice): Fi
   const named = new Set(inner.filter(subfolderName).map(({file}) => resolve(file)))
   if (named.size === 0) return []
 
-  const base = new Set(own.filter((one) => !subfolderName(one)).flatMap(({found}) => found.map(formatAssetTitle)))
-  const overriding = new Set(
-    nested.filter(({found}) => found.some((one) => base.has(formatAssetTitle(one)))).map(subfolderName),
+  const base = new Set(
+    own.filter((one) => !subfolderName(one)).flatMap(({found}) => found.map(formatAssetTitle)),
   )
+  const overriding = new Set(
+    nested
+      .filter(({found}) => found.some((one) => base.has(formatAssetTitle(one))))
+      .map(subfolderName),
+  )
+
   const others = nested.filter(({file}) => !named.has(resolve(file)))
   const unclear = others.find((one) => !overriding.has(subfolderName(one)))
   if (unclear) {
@@ -65,7 +76,11 @@ function findOverrides(folder: string, all: FileCandidate[], notice: Notice): Fi
       `add it or its folder with -f; to leave it out, name the files in ${folder} instead of the folder`,
     )
   }
-  if (others.length > 0) notice(`ignored files of other environments: ${others.map(({file}) => file).join(', ')}`)
+
+  if (others.length > 0) {
+    notice(`ignored files of other environments: ${others.map(({file}) => file).join(', ')}`)
+  }
+
   return nested
 }
 

@@ -4,12 +4,22 @@ import type {YamlEntry} from '../../formats/yaml.ts'
 import {type FileSource, readText} from './values.ts'
 
 /** Fields of manifests for Kubernetes that determine how the controller connects. */
-export const CONNECTION = ['account', 'servers', 'jsDomain', 'creds', 'nkey', 'tls', 'tlsFirst'] as const
+export const CONNECTION = [
+  'account',
+  'servers',
+  'jsDomain',
+  'creds',
+  'nkey',
+  'tls',
+  'tlsFirst',
+] as const
 
 /** The connection of a resource; without fields that are empty. */
 export type FileTarget = {[field in (typeof CONNECTION)[number]]?: string}
 
-/** Fields whose values differ only for different servers or accounts, with their names for errors. */
+/**
+ * Fields whose values differ only for different servers or accounts, with their names for errors.
+ */
 const PLACES = {
   servers: 'servers',
   jsDomain: 'domains',
@@ -28,6 +38,7 @@ export function readTarget(source: FileSource, entries: Map<string, YamlEntry>):
     const items = document.items(entry, name).map((item) => readText(source, item, name) ?? '')
     return items.sort().join(',')
   }
+
   const texts = CONNECTION.map((name) => [name, textOf(name)])
   return Object.fromEntries(texts.filter(([, text]) => text !== ''))
 }
@@ -38,33 +49,49 @@ type Located = {target?: FileTarget; place: string}
  * Selects the manifests for an account, and everything that is not a manifest for Kubernetes.
  *
  * @param account undefined for all, if they are for the same account
- * @throws UsageError if the selected manifests are for several accounts or servers: streams with the same name would
- *   become one stream on the connected server
+ * @throws UsageError if the selected manifests are for several accounts or servers: streams with
+ *   the same name would become one stream on the connected server
  */
 export function selectTarget<T extends Located>(found: T[], account: string | undefined): T[] {
   const manifests = found.filter(({target}) => target)
   const accounts = placesOf(manifests, ({account}) => account ?? '')
-  if (account !== undefined && !accounts.has(account))
+  if (account !== undefined && !accounts.has(account)) {
     throw new UsageError(
       `--account: no manifest is for the account ${account}`,
-      accounts.size > 0 ? `there are ${namesOf(accounts)}` : 'only manifests for Kubernetes name an account',
+      accounts.size > 0
+        ? `there are ${namesOf(accounts)}`
+        : 'only manifests for Kubernetes name an account',
     )
-  if (account === undefined && accounts.size > 1)
+  }
+  if (account === undefined && accounts.size > 1) {
     throw new UsageError(
       `the manifests are for several accounts: ${namesOf(accounts)}`,
       'choose one with --account NAME, and connect to it',
     )
-  const chosen = found.filter(({target}) => account === undefined || !target || target.account === account)
+  }
+
+  const chosen = found.filter(
+    ({target}) => account === undefined || !target || target.account === account,
+  )
+
   for (const [field, plural] of Object.entries(PLACES)) {
     const places = placesOf(chosen, (target) => target[field as keyof typeof PLACES])
-    if (places.size > 1)
-      throw new UsageError(`the manifests are for several ${plural}: ${namesOf(places)}`, 'pass only the files for one')
+    if (places.size > 1) {
+      throw new UsageError(
+        `the manifests are for several ${plural}: ${namesOf(places)}`,
+        'pass only the files for one',
+      )
+    }
   }
+
   return chosen
 }
 
 /** The different values of a field, each with the place of the first. */
-function placesOf(found: Located[], read: (target: FileTarget) => string | undefined): Map<string, string> {
+function placesOf(
+  found: Located[],
+  read: (target: FileTarget) => string | undefined,
+): Map<string, string> {
   const places = new Map<string, string>()
   for (const {target, place} of found) {
     const value = target && read(target)
@@ -74,4 +101,6 @@ function placesOf(found: Located[], read: (target: FileTarget) => string | undef
 }
 
 const namesOf = (places: Map<string, string>) =>
-  [...places].map(([name, place]) => `${name ? maskUrls(name) : 'the default one'} (${place})`).join(', ')
+  [...places]
+    .map(([name, place]) => `${name ? maskUrls(name) : 'the default one'} (${place})`)
+    .join(', ')

@@ -26,7 +26,9 @@ export abstract class BucketEditCommand extends NatsCommand {
     checkConfig(after, BUCKET_FIELDS)
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const forecast = await forecastLoss(api, formatAssetTitle(update), update)
-    if (!flags['dry-run']) return this.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast]}, flags)
+    if (!flags['dry-run']) {
+      return this.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast]}, flags)
+    }
 
     const {loss} = forecast
     const found = differences(before, after, STREAM_FIELDS)

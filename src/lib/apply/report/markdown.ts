@@ -8,9 +8,13 @@ import {renderChange, summarizeChanges} from './render.ts'
 const MAX_LINES = 100
 const MAX_LINE_LENGTH = 300
 
-/** Renders a plan as a comment for a pull request. Changes that delete messages or positions come first. */
+/**
+ * Renders a plan as a comment for a pull request. Changes that delete messages or positions come
+ * first.
+ */
 export function renderMarkdown(changes: Change[]): string {
   if (changes.length === 0) return 'No changes to NATS'
+
   const deletes = (change: Change) => !change.forbidden && isLoss(change)
   const losses = changes.filter(deletes)
   const others = changes.filter((change) => !deletes(change))
@@ -21,9 +25,13 @@ export function renderMarkdown(changes: Change[]): string {
   ].join('\n\n')
 }
 
-/** Text from files and servers appears only in code blocks, in which it has no meaning for Markdown. */
+/**
+ * Text from files and servers appears only in code blocks, in which it has no meaning for Markdown.
+ */
 function block(changes: Change[], most: number): string {
-  const lines = changes.slice(0, most).map((change) => cut(sanitize(renderChange(change)), MAX_LINE_LENGTH))
+  const lines = changes
+    .slice(0, most)
+    .map((change) => cut(sanitize(renderChange(change)), MAX_LINE_LENGTH))
   const more = changes.length - lines.length
   const text = [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('\n')
   const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length))

@@ -57,20 +57,27 @@ export async function renderPlan(changes: Change[]): Promise<Span> {
     recreate: red,
     delete: red,
   }
-  const lines = changes.map((change) => styled`${paint[change.action](headOf(change))}${detailsOf(change)}`)
+
+  const lines = changes.map(
+    (change) => styled`${paint[change.action](headOf(change))}${detailsOf(change)}`,
+  )
   return join([...lines, summarizeChanges(changes)], '\n')
 }
 
-/** Renders a change as a line of text: `~ stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
+/**
+ * Renders a change as a line of text: `~ stream ORDERS: max_msgs 100 → 10; deletes 90 messages`.
+ */
 export const renderChange = (change: Change): string => headOf(change) + detailsOf(change)
 
 /** The same without the sign: `stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
-export const describeChange = (change: Change): string => formatAssetTitle(change) + detailsOf(change)
+export const describeChange = (change: Change): string =>
+  formatAssetTitle(change) + detailsOf(change)
 
 const headOf = (change: Change): string => `${SIGNS[change.action]} ${formatAssetTitle(change)}`
 
 const KINDS = ['stream', 'bucket', 'object store', 'consumer', 'key'] as const
-const kindOfAsset = (change: Change) => KINDS.find((kind) => formatAssetTitle(change).startsWith(`${kind} `))
+const kindOfAsset = (change: Change) =>
+  KINDS.find((kind) => formatAssetTitle(change).startsWith(`${kind} `))
 
 /** `3 changes: 1 stream and 1 bucket to create, 1 consumer to update`. */
 export function summarizeChanges(changes: Change[]): string {
@@ -88,11 +95,15 @@ export function summarizeChanges(changes: Change[]): string {
 function detailsOf(change: Change): string {
   const {fixed, forbidden, problem, unchecked} = change
   const previousOwners = change.kind === 'stream' && change.previousOwners
-  const isLeftover = change.kind === 'stream' && change.action === 'delete' && isTemporary(change.before)
+  const isLeftover =
+    change.kind === 'stream' && change.action === 'delete' && isTemporary(change.before)
   const names = fixed.map((field) => writtenName(field, change))
+
   const parts = [
     change.kind === 'key' ? valueChange(change) : listSettings(change).join(', '),
-    fixed.length > 0 && !forbidden && `needs --recreate, because ${names.join(', ')} cannot be changed`,
+    fixed.length > 0 &&
+      !forbidden &&
+      `needs --recreate, because ${names.join(', ')} cannot be changed`,
     ...describeLoss(change, change),
     unchecked && `not checked ${unchecked}`,
     isLeftover && 'left by a run of apply that was killed',
@@ -134,7 +145,10 @@ function changedSettings(change: ConfigChange): string[] {
   const {before = {}, after = {}} = change
   const fields = getAssetFields(change)
   return change.differences.map(({field, old, new: fresh}: Difference) => {
-    const values = [renderValue(field, old, before, fields), renderValue(field, fresh, after, fields)]
+    const values = [
+      renderValue(field, old, before, fields),
+      renderValue(field, fresh, after, fields),
+    ]
     return `${writtenName(field, change)} ${values.join(' → ')}`
   })
 }
@@ -149,7 +163,8 @@ function writtenName(field: string, change: Change): string {
 
 function renderValue(field: string, value: unknown, config: Json, fields: Fields): string {
   const path = field.split('.')
-  const effective = value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
+  const effective =
+    value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
   const kind = findFieldKind(path, fields)
   if (effective === undefined) return kind === 'flag' ? 'false' : 'none'
   return cut(formatValue(kind, effective), MAX_VALUE)

@@ -1,7 +1,13 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {largest} from '../../base/integers.ts'
-import {type ClientGroup, type GroupEvents, type GroupOptions, type GroupReport, RemoteGroup} from '../client-group.ts'
+import {
+  type ClientGroup,
+  type GroupEvents,
+  type GroupOptions,
+  type GroupReport,
+  RemoteGroup,
+} from '../client-group.ts'
 import {machineClock} from '../clock.ts'
 import type {RunTime} from '../plan.ts'
 import type {AgentFacts, Environment} from '../result.ts'
@@ -28,18 +34,29 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   private shift = 0
   private isStopped = false
 
-  private constructor(job: string, agent: AcceptedAgent, crewOptions: GroupOptions, options: AgentCrewOptions) {
+  private constructor(
+    job: string,
+    agent: AcceptedAgent,
+    crewOptions: GroupOptions,
+    options: AgentCrewOptions,
+  ) {
     const {host, id, environment} = agent
     const {members, counters} = crewOptions
     const {connection, events} = options
     super(members, {...events, warn: (text) => events.warn(`Agent ${host}: ${text}`)})
+
     const clients = members.map(({client}) => client + 1)
     this.agent = {host, id, clock_offset: 0, uncertainty: 0, clients, environment}
     this.lost = events.lost
     this.counters = new Float64Array(counters)
+
     const {agent: to, coordinator: from} = jobSubjects(job, id)
     const receive = (message: unknown) => this.receive(message as FromAgent)
-    this.channel = new Channel(connection, {to, from}, {message: receive, lost: (why) => this.lose(why)})
+    this.channel = new Channel(
+      connection,
+      {to, from},
+      {message: receive, lost: (why) => this.lose(why)},
+    )
   }
 
   /**
@@ -47,14 +64,25 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
    *
    * @throws CliError if the agent fails or is lost; the reason of the signal
    */
-  static async start(job: string, agent: AcceptedAgent, crewOptions: GroupOptions, options: AgentCrewOptions) {
+  static async start(
+    job: string,
+    agent: AcceptedAgent,
+    crewOptions: GroupOptions,
+    options: AgentCrewOptions,
+  ) {
     const crew = new AgentGroup(job, agent, crewOptions, options)
     const {signal} = options
     const interrupt = () => crew.fail(signal.reason)
     signal.addEventListener('abort', interrupt)
+
     try {
       const {id, facts, payload} = crewOptions
-      await crew.ask('ready', {say: 'gather', id, facts, payload: payload && Buffer.from(payload).toString('base64')})
+      await crew.ask('ready', {
+        say: 'gather',
+        id,
+        facts,
+        payload: payload && Buffer.from(payload).toString('base64'),
+      })
       await crew.synchronize()
       return crew
     } catch (error) {
@@ -90,7 +118,9 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
       }
       if (message.say === 'closed') this.channel.close()
       this.handle(message)
-    } else throw new Error('a control message is unknown')
+    } else {
+      throw new Error('a control message is unknown')
+    }
   }
 
   private lose(why: string): void {
@@ -102,7 +132,10 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     this.fail(new CliError(`agent ${agent.host} was lost: ${why}`, {exitCode: ExitCode.Partial}))
   }
 
-  /** Returns undefined if the agent is lost during `work`, because the benchmark continues without it. */
+  /**
+   * Returns undefined if the agent is lost during `work`, because the benchmark continues without
+   * it.
+   */
   private async unlessLost<T>(work: () => Promise<T>): Promise<T | undefined> {
     try {
       return await work()
@@ -139,15 +172,20 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   }
 
   async run({start}: RunTime): Promise<GroupReport> {
-    const answer = await this.unlessLost(() => this.ask<{report: GroupReport}>('report', {say: 'run', start}))
+    const answer = await this.unlessLost(() =>
+      this.ask<{report: GroupReport}>('report', {say: 'run', start}),
+    )
     if (!answer) return {clients: [], load: {utilization: 0, delay_p99: 0}}
+
     // Clocks drift during a run, which adds to the uncertainty.
-    if (!this.isStopped)
+    if (!this.isStopped) {
       await this.unlessLost(async () => {
         const {offset, uncertainty} = await this.compareClocks()
         const drift = Math.abs(offset + this.shift)
         this.agent.uncertainty = Math.max(this.agent.uncertainty, uncertainty + drift)
       })
+    }
+
     return answer.report
   }
 
@@ -172,21 +210,26 @@ type Times = {clock: number; time: number}
 type Round = {sent: Times; there: Times; back: Times}
 
 /**
- * Compares two clocks like NTP (RFC 5905, section 8): on average, the other side answers in the middle of a round trip.
- * The shortest round trip is the most accurate; half of it is the maximum error.
+ * Compares two clocks like NTP (RFC 5905, section 8): on average, the other side answers in the
+ * middle of a round trip. The shortest round trip is the most accurate; half of it is the maximum
+ * error.
  *
  * @param rounds at least one; all results are in milliseconds
  */
 export function estimate(rounds: Round[]) {
   const trip = ({sent, back}: Round) => back.clock - sent.clock
   const best = rounds.reduce((one, other) => (trip(other) < trip(one) ? other : one))
-  const ahead = ({sent, there, back}: Round, of: keyof Times) => there[of] - (sent[of] + back[of]) / 2
+  const ahead = ({sent, there, back}: Round, of: keyof Times) =>
+    there[of] - (sent[of] + back[of]) / 2
   const timesAhead = rounds.map((round) => ahead(round, 'time')).sort((a, b) => a - b)
+
   return {
     /** How far the other clock is ahead. */
     offset: ahead(best, 'clock'),
     uncertainty: trip(best) / 2,
-    /** How far the other time of day is ahead: the median, because it has only whole milliseconds. */
+    /**
+     * How far the other time of day is ahead: the median, because it has only whole milliseconds.
+     */
     timeOffset: timesAhead[Math.floor(timesAhead.length / 2)]!,
     slowest: largest(rounds.map(trip)),
   }

@@ -41,12 +41,27 @@ export class Agent {
     const {control, host, version, limits} = options
     const {clients, rate, subjects} = limits
     const {id} = this
-    const metadata = Object.entries({host, max_clients: clients, max_rate: rate, subjects: subjects?.join(' ')})
-    const known = metadata.filter(([, value]) => value !== undefined).map(([name, value]) => [name, String(value)])
+    const metadata = Object.entries({
+      host,
+      max_clients: clients,
+      max_rate: rate,
+      subjects: subjects?.join(' '),
+    })
+
+    const known = metadata
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => [name, String(value)])
     const description = 'Runs benchmark clients for nats bench --agents'
     this.options = options
-    const state = (): AgentState => ({host, protocol: 1, job_protocol: PROTOCOL, coordinator: this.coordinator})
+
+    const state = (): AgentState => ({
+      host,
+      protocol: 1,
+      job_protocol: PROTOCOL,
+      coordinator: this.coordinator,
+    })
     this.endpoint = new Endpoint({name: 'offer', subject: offerSubject(id)}, state)
+
     const subscription = control.subscribe(this.endpoint.subject, {
       queue: SERVICE_GROUP,
       callback: (error, request) => {
@@ -54,6 +69,7 @@ export class Agent {
         this.respond(request).catch((failure) => options.warn(describeError(failure).message))
       },
     })
+
     const facts = {name: AGENT, id, version, description, metadata: Object.fromEntries(known)}
     const withdraw = announce(control, facts, [this.endpoint])
     this.leaveService = async () => {
@@ -67,10 +83,14 @@ export class Agent {
     await Promise.all([this.leaveService(), ...ended])
   }
 
-  /** Accepts an offer with the environment of this agent, or refuses it with the error of a service (ADR-32). */
+  /**
+   * Accepts an offer with the environment of this agent, or refuses it with the error of a service
+   * (ADR-32).
+   */
   private async respond(request: Msg): Promise<void> {
     const {version, log} = this.options
     const start = performance.now()
+
     let coordinator = 'an unknown host'
     let reason: string | undefined
     try {
@@ -86,36 +106,50 @@ export class Agent {
       request.respond('', {headers: block})
       log('refused', `Refused a job from ${coordinator}: ${reason}`, {coordinator, reason})
     }
+
     this.endpoint.count(performance.now() - start, reason)
   }
 
   private accept(offer: Offer): void {
     const {job, coordinator, host, plan, clients} = offer
     const {limits, log} = this.options
-    if (this.coordinator !== undefined && this.coordinator !== coordinator)
+    if (this.coordinator !== undefined && this.coordinator !== coordinator) {
       throw new Refusal(409, 'it is running another benchmark')
+    }
+
     const reason = refusal(plan, clients, limits, [...this.jobs.values()])
     if (reason) throw new Refusal(403, reason)
+
     const accepted = new AgentJob(offer, this.id, this.options)
     this.jobs.set(accepted, estimateLoad(plan, clients))
     this.coordinator = coordinator
     const {kind, subject, stream, bucket} = plan
     const where = subject ?? stream?.name ?? bucket?.name
-    log('job', `Accepted a job from ${host}: ${kind} on ${where}, ${counted(clients.length, 'client')}`, {
-      job,
-      coordinator: host,
-      kind,
-      subject,
-      stream: stream?.name,
-      bucket: bucket?.name,
-      clients: clients.map((client) => client + 1),
-    })
+
+    log(
+      'job',
+      `Accepted a job from ${host}: ${kind} on ${where}, ${counted(clients.length, 'client')}`,
+      {
+        job,
+        coordinator: host,
+        kind,
+        subject,
+        stream: stream?.name,
+        bucket: bucket?.name,
+        clients: clients.map((client) => client + 1),
+      },
+    )
+
     void accepted.ended.then(({why, messages}) => {
       this.jobs.delete(accepted)
       if (this.jobs.size === 0) this.coordinator = undefined
+
       const done = `${number(messages)} ${messages === 1 ? 'message' : 'messages'} in finished runs`
-      if (why === undefined) log('done', `Finished the job from ${host}: ${done}`, {job, messages})
-      else log('ended', `Stopped the job from ${host}: ${why} (${done})`, {job, messages, reason: why})
+      if (why === undefined) {
+        log('done', `Finished the job from ${host}: ${done}`, {job, messages})
+      } else {
+        log('ended', `Stopped the job from ${host}: ${why} (${done})`, {job, messages, reason: why})
+      }
     })
   }
 }

@@ -18,14 +18,22 @@ const EXIT_CODES: {[code: string]: number} = {403: ExitCode.Auth, 409: ExitCode.
 
 type Selection = number | string[]
 
-/** Reads --agents: `4`, or `load1,load2`. @throws UsageError */
+/**
+ * Reads --agents: `4`, or `load1,load2`.
+ *
+ * @throws UsageError
+ */
 export function parseAgents(text: string): Selection {
   const names = text.split(',').map((name) => name.trim())
   const wrong = (problem: string) =>
-    new UsageError(`--agents: ${quote(text)} ${problem}`, 'give a number of agents, or their hosts: 4 or load1,load2')
+    new UsageError(
+      `--agents: ${quote(text)} ${problem}`,
+      'give a number of agents, or their hosts: 4 or load1,load2',
+    )
   if (names.some((name) => name === '')) throw wrong('has an empty name')
   if (names.length > MAX_AGENTS) throw wrong(`names more than ${MAX_AGENTS} agents`)
   if (!/^[-+]?[\d.]+$/.test(text)) return names
+
   const count = Number(text)
   if (Number.isInteger(count) && count >= 1 && count <= MAX_AGENTS) return count
   throw wrong(`is not a number of agents from 1 to ${MAX_AGENTS}`)
@@ -47,7 +55,8 @@ export class Agents {
   private clients = 0
 
   /**
-   * @param options the control connection, the timeout of responses in milliseconds, and the version of this program
+   * @param options the control connection, the timeout of responses in milliseconds, and the
+   *   version of this program
    */
   constructor(
     selection: Selection,
@@ -70,27 +79,41 @@ export class Agents {
     )
   }
 
-  /** Finds the agents, once for all benchmarks of the command. @throws CliError (6) if there are not enough in time */
+  /**
+   * Finds the agents, once for all benchmarks of the command.
+   *
+   * @throws CliError (6) if there are not enough in time
+   */
   find(): Promise<FoundAgent[]> {
     this.found ??= this.search()
     return this.found
   }
 
   /**
-   * Distributes the clients of a benchmark over the agents, continuing after the previous benchmark.
+   * Distributes the clients of a benchmark over the agents, continuing after the previous
+   * benchmark.
    *
    * @param words the flags and the subject
    * @throws CliError if an agent refuses (4, 8), cannot connect, or is lost (9)
    */
-  async start(words: string[], crewOptions: GroupOptions, events: AgentEvents): Promise<ClientGroup[]> {
+  async start(
+    words: string[],
+    crewOptions: GroupOptions,
+    events: AgentEvents,
+  ): Promise<ClientGroup[]> {
     const {connection, signal, clients} = this
     const {members} = crewOptions
     const agents = await this.find()
     this.clients += members.length
+
     const parts = agents.map((agent, at) => ({
       agent,
-      part: {...crewOptions, members: members.filter((_, i) => (clients + i) % agents.length === at)},
+      part: {
+        ...crewOptions,
+        members: members.filter((_, i) => (clients + i) % agents.length === at),
+      },
     }))
+
     const working = parts.filter(({part}) => part.members.length > 0)
     return startAll(
       working.map(async ({agent, part}) => {
@@ -106,6 +129,7 @@ export class Agents {
     const answers = new Map<string, FoundAgent>()
     const inbox = createInbox(inboxPrefix(connection))
     const enough = new AbortController()
+
     const subscription = connection.subscribe(inbox, {
       callback: (error, message) => {
         const agent = error ? undefined : readState(message.string())
@@ -113,16 +137,21 @@ export class Agents {
         if (this.choose([...answers.values()]).length >= count) enough.abort()
       },
     })
+
     try {
       const end = performance.now() + timeout
       while (!enough.signal.aborted && performance.now() < end && !signal.aborted) {
         // Unlike PING, the statistics show whether an agent is busy.
         connection.publish(`$SRV.STATS.${AGENT}`, '', {reply: inbox})
-        await sleep(Math.min(RETRY_INTERVAL_MS, end - performance.now()), AbortSignal.any([enough.signal, signal]))
+        await sleep(
+          Math.min(RETRY_INTERVAL_MS, end - performance.now()),
+          AbortSignal.any([enough.signal, signal]),
+        )
       }
     } finally {
       subscription.unsubscribe()
     }
+
     if (signal.aborted) throw signal.reason
     const all = [...answers.values()]
     const chosen = this.choose(all)
@@ -147,14 +176,17 @@ export class Agents {
     const sorted = all.toSorted((a, b) => (a.host < b.host ? -1 : 1))
     const free = sorted.filter(this.isFree).map(({host}) => host)
     const isSame = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
+
     const others = sorted
       .filter((agent) => !this.isFree(agent))
       .map(
         (agent) =>
           `${agent.host} ${isSame(agent) ? 'is busy' : `has ${releaseOf(agent)}, not ${release(version, PROTOCOL)}`}`,
       )
+
     const found = [free.join(', ') || 'none', ...others].join('; ')
-    const wanted = typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
+    const wanted =
+      typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
     return new CliError(`${wanted} needed, but found within ${goDuration(timeout)}: ${found}`, {
       exitCode: ExitCode.Timeout,
       hint: sorted.every(isSame)
@@ -163,7 +195,12 @@ export class Agents {
     })
   }
 
-  private async offer({id, host}: FoundAgent, job: string, words: string[], part: GroupOptions): Promise<Environment> {
+  private async offer(
+    {id, host}: FoundAgent,
+    job: string,
+    words: string[],
+    part: GroupOptions,
+  ): Promise<Environment> {
     const {connection, coordinator, timeout, version} = this
     const {plan, payload, members} = part
     const offer: Offer = {
@@ -178,10 +215,14 @@ export class Agents {
       plan: {...plan, payload: undefined},
       clients: members.map(({client}) => client),
     }
-    const answer = await connection.request(offerSubject(id), toJson(offer), {timeout}).catch((error) => {
-      const {message, hint, exitCode} = describeError(error)
-      throw new CliError(`agent ${host}: ${message}`, {hint, exitCode})
-    })
+
+    const answer = await connection
+      .request(offerSubject(id), toJson(offer), {timeout})
+      .catch((error) => {
+        const {message, hint, exitCode} = describeError(error)
+        throw new CliError(`agent ${host}: ${message}`, {hint, exitCode})
+      })
+
     const code = answer.headers?.get('Nats-Service-Error-Code')
     if (!code) return answer.json<Environment>()
     throw new CliError(`agent ${host} refuses: ${answer.headers!.get('Nats-Service-Error')}`, {
@@ -190,9 +231,15 @@ export class Agents {
   }
 }
 
-const releaseOf = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) => release(version, newer)
+const releaseOf = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) =>
+  release(version, newer)
 
-type ServiceStatistics = {id: unknown; name: unknown; version: unknown; endpoints: {data: AgentState}[]}
+type ServiceStatistics = {
+  id: unknown
+  name: unknown
+  version: unknown
+  endpoints: {data: AgentState}[]
+}
 
 /** Reads the service statistics of an agent. Returns undefined for other services. */
 function readState(text: string): FoundAgent | undefined {

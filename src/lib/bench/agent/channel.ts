@@ -6,11 +6,14 @@ import type {EventMessage, GroupReport} from '../client-group.ts'
 import type {WorkloadFacts} from '../workload/workload.ts'
 
 const BEAT_MS = 500
-/** After this many own heartbeats without a message, a side asks the server whether the other side is connected. */
+/**
+ * After this many own heartbeats without a message, a side asks the server whether the other side
+ * is connected.
+ */
 const SILENT_BEATS = 6
 /**
- * After this many heartbeats, the other side counts as lost even if the server says that it is connected: it hangs, or
- * the server has not noticed yet that it is gone.
+ * After this many heartbeats, the other side counts as lost even if the server says that it is
+ * connected: it hangs, or the server has not noticed yet that it is gone.
  */
 const LOST_BEATS = 30
 /** Space for the number and kind of a piece, in bytes. */
@@ -18,7 +21,9 @@ const HEAD_BYTES = 64
 /** Maximum length of a message: the largest payload file as base64. */
 const MAX_BYTES = 96 * 1024 * 1024
 
-const [BEAT, PIECE, LAST] = ['beat', 'piece', 'last']
+const BEAT = 'beat'
+const PIECE = 'piece'
+const LAST = 'last'
 
 const frame = (number: number, kind: string, bytes: Uint8Array = new Uint8Array()) =>
   Buffer.concat([Buffer.from(`${number} ${kind}\n`), bytes])
@@ -33,9 +38,9 @@ type ChannelEvents = {
 }
 
 /**
- * Carries the JSON messages between a coordinator and an agent about one job, split into pieces if necessary. Core NATS
- * can lose messages during a reconnect, so all are numbered. Heartbeats contain the last number, which reveals losses
- * at once.
+ * Carries the JSON messages between a coordinator and an agent about one job, split into pieces if
+ * necessary. Core NATS can lose messages during a reconnect, so all are numbered. Heartbeats
+ * contain the last number, which reveals losses at once.
  */
 export class Channel {
   private readonly connection: NatsConnection
@@ -51,7 +56,11 @@ export class Channel {
   private isClosed = false
 
   /** @param subjects for sending and receiving */
-  constructor(connection: NatsConnection, subjects: {to: string; from: string}, events: ChannelEvents) {
+  constructor(
+    connection: NatsConnection,
+    subjects: {to: string; from: string},
+    events: ChannelEvents,
+  ) {
     this.connection = connection
     this.to = subjects.to
     this.events = events
@@ -64,10 +73,16 @@ export class Channel {
 
   send(message: object): void {
     if (this.isClosed) return
+
     const bytes = Buffer.from(toJson(message))
     const most = this.connection.info!.max_payload - HEAD_BYTES
-    for (let at = 0; at < bytes.length; at += most)
-      this.publish(++this.sent, at + most < bytes.length ? PIECE : LAST, bytes.subarray(at, at + most))
+    for (let at = 0; at < bytes.length; at += most) {
+      this.publish(
+        ++this.sent,
+        at + most < bytes.length ? PIECE : LAST,
+        bytes.subarray(at, at + most),
+      )
+    }
   }
 
   close(): void {
@@ -86,8 +101,8 @@ export class Channel {
   }
 
   /**
-   * Sends a heartbeat. Silence is measured in own heartbeats instead of time, because messages may be waiting unread
-   * after this process was suspended.
+   * Sends a heartbeat. Silence is measured in own heartbeats instead of time, because messages may
+   * be waiting unread after this process was suspended.
    */
   private beat(): void {
     this.silentBeats++
@@ -102,15 +117,19 @@ export class Channel {
       await this.connection.request(this.to, frame(this.sent, BEAT), {timeout: BEAT_MS})
     } catch (error) {
       const {exitCode} = describeError(error)
-      if (exitCode === ExitCode.NoResponders && this.silentBeats > SILENT_BEATS) this.lose(noHeartbeat(SILENT_BEATS))
+      if (exitCode === ExitCode.NoResponders && this.silentBeats > SILENT_BEATS) {
+        this.lose(noHeartbeat(SILENT_BEATS))
+      }
     }
   }
 
   private receive({data}: Msg): void {
     if (this.isClosed) return
+
     this.silentBeats = 0
     const end = data.indexOf(10)
     const head = Buffer.from(data.subarray(0, Math.max(0, end))).toString('latin1')
+
     const [number, kind] = head.split(' ')
     const expected = kind === BEAT ? this.received : this.received + 1
     if (![BEAT, PIECE, LAST].includes(kind!)) this.lose('a control message is invalid')
@@ -124,9 +143,11 @@ export class Channel {
     this.pieces.push(piece)
     if (this.length > MAX_BYTES) this.lose('a control message is too long')
     if (!isLast || this.isClosed) return
+
     const bytes = Buffer.concat(this.pieces)
     this.pieces = []
     this.length = 0
+
     try {
       this.events.message(parseJson(bytes.toString()))
     } catch (error) {
@@ -149,7 +170,11 @@ export const AGENT = 'nats-bench-agent'
 
 export const offerSubject = (id: string) => `_NATS_BENCH.agent.${id}`
 
-/** The subjects on which agent and coordinator receive messages about a job. @param job a nuid */
+/**
+ * The subjects on which agent and coordinator receive messages about a job.
+ *
+ * @param job a nuid
+ */
 export const jobSubjects = (job: string, agent: string) => ({
   agent: `_NATS_BENCH.job.${job}.${agent}.agent`,
   coordinator: `_NATS_BENCH.job.${job}.${agent}.coordinator`,
@@ -158,11 +183,16 @@ export const jobSubjects = (job: string, agent: string) => ({
 /** The state of an agent in its service statistics. */
 export type AgentState = {
   host: string
-  /** Always 1. Version 0.1.0 offers jobs only to agents with protocol 1, and then prints why this agent refuses. */
+  /**
+   * Always 1. Version 0.1.0 offers jobs only to agents with protocol 1, and then prints why this
+   * agent refuses.
+   */
   protocol: 1
   /** The protocol of its jobs (offer.ts). Agents of version 0.1.0 do not send this field. */
   job_protocol?: number
-  /** The coordinator of its current jobs. Meanwhile the agent refuses jobs from other coordinators. */
+  /**
+   * The coordinator of its current jobs. Meanwhile the agent refuses jobs from other coordinators.
+   */
   coordinator?: string
 }
 
@@ -187,7 +217,10 @@ export type FromAgent =
   | {say: 'armed'}
   /** Messages per client, ordered by client. */
   | {say: 'progress'; messages: number[]}
-  /** `late` is how long after the start the agent received the command, in milliseconds; 0 if it was in time. */
+  /**
+   * `late` is how long after the start the agent received the command, in milliseconds; 0 if it was
+   * in time.
+   */
   | {say: 'report'; report: GroupReport; late: number}
   | {say: 'leaving'; why: string}
   | {say: 'closed'}

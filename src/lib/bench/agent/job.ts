@@ -1,7 +1,13 @@
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '../../base/errors.ts'
 import type {Settings} from '../../connection/settings.ts'
-import {type ClientGroup, type GroupOptions, prepareAll, sendEvents, worstLoad} from '../client-group.ts'
+import {
+  type ClientGroup,
+  type GroupOptions,
+  prepareAll,
+  sendEvents,
+  worstLoad,
+} from '../client-group.ts'
 import {machineClock, sleep} from '../clock.ts'
 import {assignRoles, getRunDuration} from '../shares.ts'
 import {sharedCounters} from '../tally.ts'
@@ -14,9 +20,17 @@ const PROGRESS_MS = 100
 /** Maximum time for clients to stop; they normally need less. */
 const STOP_MS = 5000
 
-export type JobOptions = {control: NatsConnection; settings: Settings; limits: AgentLimits; warn(text: string): void}
+export type JobOptions = {
+  control: NatsConnection
+  settings: Settings
+  limits: AgentLimits
+  warn(text: string): void
+}
 
-/** The end of a job. `why` is missing if the coordinator closed the job; `messages` counts those of finished runs. */
+/**
+ * The end of a job. `why` is missing if the coordinator closed the job; `messages` counts those of
+ * finished runs.
+ */
 export type JobEnd = {why?: string; messages: number}
 
 /** An agent's part in one benchmark, which the coordinator controls. */
@@ -47,6 +61,7 @@ export class AgentJob {
       counters: sharedCounters(roles.length),
       pool: new SharedArrayBuffer(8),
     }
+
     const {agent: from, coordinator: to} = jobSubjects(job, agent)
     const receive = (message: unknown) => {
       try {
@@ -55,7 +70,12 @@ export class AgentJob {
         this.leave(describeError(error).message)
       }
     }
-    this.channel = new Channel(options.control, {from, to}, {message: receive, lost: (why) => void this.end(why)})
+
+    this.channel = new Channel(
+      options.control,
+      {from, to},
+      {message: receive, lost: (why) => void this.end(why)},
+    )
   }
 
   /** Ends the job, and informs the coordinator. */
@@ -84,7 +104,9 @@ export class AgentJob {
         this.running = this.orLeave(this.run(message))
         break
       case 'conclude': {
-        const published = message.published.map(([client, count]) => [Number(client), Number(count)] as const)
+        const published = message.published.map(
+          ([client, count]) => [Number(client), Number(count)] as const,
+        )
         for (const crew of crews) crew.reportPublished(new Map(published))
         break
       }
@@ -102,8 +124,12 @@ export class AgentJob {
   private start({id, facts, payload}: {id: unknown; facts: unknown; payload?: unknown}): void {
     const {crewOptions, payloadSize} = this
     if (this.starting || typeof id !== 'string') throw new Error('a control message is invalid')
+
     const body = typeof payload === 'string' ? Buffer.from(payload, 'base64') : undefined
-    if (body?.length !== payloadSize) throw new Error('the payload does not have the announced size')
+    if (body?.length !== payloadSize) {
+      throw new Error('the payload does not have the announced size')
+    }
+
     Object.assign(crewOptions, {id, facts: checkFacts(crewOptions.plan.kind, facts), payload: body})
     this.starting = this.connect()
     this.starting.then(
@@ -121,11 +147,13 @@ export class AgentJob {
   private async connect(): Promise<ClientGroup[]> {
     const {crewOptions, options} = this
     await checkStream(crewOptions.plan, options.limits, options.settings)
+
     const events = sendEvents((message) => this.send(message))
     const warn = (text: string) => {
       options.warn(text)
       events.warn(text)
     }
+
     return startHere(crewOptions, {...events, warn})
   }
 
@@ -136,8 +164,12 @@ export class AgentJob {
   private async arm({number, shift}: {number: number; shift: number}): Promise<void> {
     const {crewOptions, crews} = this
     const {repeat} = crewOptions.plan
-    const isValid = Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
-    if (crews.length === 0 || this.running || !isValid) throw new Error('a run was ordered at the wrong time')
+    const isValid =
+      Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
+    if (crews.length === 0 || this.running || !isValid) {
+      throw new Error('a run was ordered at the wrong time')
+    }
+
     await prepareAll(crews, crewOptions, number, shift)
     this.armed = {number, shift}
     this.send({say: 'armed'})
@@ -147,11 +179,14 @@ export class AgentJob {
     const {crewOptions, crews, armed} = this
     const {plan, members} = crewOptions
     if (!armed || !Number.isFinite(start)) throw new Error('a run was ordered at the wrong time')
+
     this.armed = undefined
     const {number, shift} = armed
     const late = Math.max(0, machineClock() + shift - start)
     const counters = new Float64Array(crewOptions.counters)
-    const sendProgress = () => this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
+    const sendProgress = () =>
+      this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
+
     const timer = setInterval(sendProgress, PROGRESS_MS)
     try {
       const time = {start, duration: getRunDuration(plan, number)}
@@ -159,7 +194,12 @@ export class AgentJob {
       const clients = reports.flatMap((report) => report.clients)
       if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
       this.running = undefined
-      this.send({say: 'report', report: {clients, load: worstLoad(reports.map(({load}) => load))}, late})
+
+      this.send({
+        say: 'report',
+        report: {clients, load: worstLoad(reports.map(({load}) => load))},
+        late,
+      })
     } finally {
       clearInterval(timer)
     }
@@ -167,9 +207,11 @@ export class AgentJob {
 
   private async end(why?: string): Promise<void> {
     if (this.isEnding) return
+
     this.isEnding = true
     const crews = (await this.starting?.catch(() => [])) ?? []
     for (const crew of crews) crew.stop()
+
     // Clients that do not stop in time end with their thread.
     const stopped = new AbortController()
     await Promise.race([this.running, sleep(STOP_MS, stopped.signal)])

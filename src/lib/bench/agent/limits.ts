@@ -29,7 +29,11 @@ export function estimateLoad(plan: BenchmarkPlan, clients: number[]): AgentLoad 
   return {clients: clients.length, rate}
 }
 
-/** Returns the reason if a job would exceed the limits. @param others the current jobs */
+/**
+ * Returns the reason if a job would exceed the limits.
+ *
+ * @param others the current jobs
+ */
 export function refusal(
   plan: BenchmarkPlan,
   clients: number[],
@@ -37,22 +41,33 @@ export function refusal(
   others: AgentLoad[],
 ): string | undefined {
   const load = estimateLoad(plan, clients)
-  const total = (what: keyof AgentLoad) => others.reduce((sum, other) => sum + other[what], load[what])
-  if (limits.clients !== undefined && total('clients') > limits.clients)
+  const total = (what: keyof AgentLoad) =>
+    others.reduce((sum, other) => sum + other[what], load[what])
+  if (limits.clients !== undefined && total('clients') > limits.clients) {
     return `its --max-clients is ${number(limits.clients)}, but ${number(total('clients'))} are requested`
+  }
+
   if (limits.rate !== undefined && load.rate > 0 && total('rate') > limits.rate) {
-    const asked = load.rate === Infinity ? 'the benchmark has no --rate' : `${number(total('rate'))} are requested`
+    const asked =
+      load.rate === Infinity
+        ? 'the benchmark has no --rate'
+        : `${number(total('rate'))} are requested`
     return `its --max-rate is ${number(limits.rate)} messages per second, but ${asked}`
   }
+
   return forbidden(subjectsOf(plan), limits)
 }
 
 function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string | undefined {
-  const outside = allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
+  const outside =
+    allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
   return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
 }
 
-/** The subjects that a benchmark uses. Those of a stream that it reads are known later (checkStream). */
+/**
+ * The subjects that a benchmark uses. Those of a stream that it reads are known later
+ * (checkStream).
+ */
 function subjectsOf(plan: BenchmarkPlan): string[] {
   const {kind, subject, subjects, way, stream} = plan
   if (subject === undefined) return stream ? [] : [kinds[kind].storedOn?.(plan) ?? '>']
@@ -66,9 +81,14 @@ function subjectsOf(plan: BenchmarkPlan): string[] {
  * @param settings for connecting to the measured servers
  * @throws CliError (4) if a subject is not allowed
  */
-export async function checkStream(plan: BenchmarkPlan, limits: AgentLimits, settings: Settings): Promise<void> {
+export async function checkStream(
+  plan: BenchmarkPlan,
+  limits: AgentLimits,
+  settings: Settings,
+): Promise<void> {
   const {stream, subject} = plan
   if (!limits.subjects || !stream || subject !== undefined) return
+
   const client = await BenchClient.open(settings, () => {})
   try {
     const {config} = await streamInfo(client.api, stream.name)

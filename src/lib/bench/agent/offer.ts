@@ -11,7 +11,8 @@ import {readWords} from '../words.ts'
 import type {WorkloadFacts} from '../workload/workload.ts'
 
 /**
- * Only versions with the same protocol work together: increase it when the messages between them change (channel.ts).
+ * Only versions with the same protocol work together: increase it when the messages between them
+ * change (channel.ts).
  */
 export const PROTOCOL = 2
 
@@ -30,7 +31,10 @@ export type Offer = {
   words: string[]
   /** The size of the file of --payload. */
   payload?: number
-  /** The plan that the coordinator created from `words`. Agents refuse it if their version creates another plan. */
+  /**
+   * The plan that the coordinator created from `words`. Agents refuse it if their version creates
+   * another plan.
+   */
   plan: BenchmarkPlan
   /** The numbers of the clients, from 0. */
   clients: number[]
@@ -55,12 +59,15 @@ const MAX_WORDS = 1000
 const isToken = (value: unknown) => typeof value === 'string' && TOKEN.test(value)
 const isText = (value: unknown) => typeof value === 'string' && value.length <= MAX_TEXT_LENGTH
 const isWords = (value: unknown) =>
-  Array.isArray(value) && value.length <= MAX_WORDS && value.every((word) => typeof word === 'string')
+  Array.isArray(value) &&
+  value.length <= MAX_WORDS &&
+  value.every((word) => typeof word === 'string')
 const isWhole = (value: unknown, max = Number.MAX_SAFE_INTEGER) =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= max
 
 /**
- * Reads an offer from any user of the control connection, and creates its plan as the command line does.
+ * Reads an offer from any user of the control connection, and creates its plan as the command line
+ * does.
  *
  * @param version of this program
  * @throws Refusal
@@ -68,9 +75,13 @@ const isWhole = (value: unknown, max = Number.MAX_SAFE_INTEGER) =>
 export async function readOffer(text: string, version: string): Promise<Offer> {
   const offer = tryJson(text) as Partial<Offer> | null | undefined
   if (typeof offer !== 'object' || offer === null) throw invalidOffer()
+
   const {protocol, job, coordinator, host, kind, words, payload} = offer
   const isOther = Number.isInteger(protocol) && protocol !== PROTOCOL
-  if (isOther && (offer.version === undefined || isText(offer.version))) throw otherVersion(offer, version)
+  if (isOther && (offer.version === undefined || isText(offer.version))) {
+    throw otherVersion(offer, version)
+  }
+
   const isValid =
     protocol === PROTOCOL &&
     [job, coordinator].every(isToken) &&
@@ -79,11 +90,17 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
     (payload === undefined || isWhole(payload, MAX_PAYLOAD))
   if (!isValid) throw invalidOffer()
   if (!Object.hasOwn(kinds, String(kind))) throw otherVersion(offer, version)
+
   try {
     const plan = createPlan(kind!, await readWords(kind!, words!), payload)
     if (toJson(plan) !== toJson(offer.plan)) throw otherVersion(offer, version)
-    if (plan.size > MAX_PAYLOAD) throw new Refusal(400, `--size must be at most ${MAX_PAYLOAD} bytes`)
-    if (plan.bucket && !isText(plan.bucket.name)) throw new Refusal(400, 'the bucket name is too long')
+    if (plan.size > MAX_PAYLOAD) {
+      throw new Refusal(400, `--size must be at most ${MAX_PAYLOAD} bytes`)
+    }
+    if (plan.bucket && !isText(plan.bucket.name)) {
+      throw new Refusal(400, 'the bucket name is too long')
+    }
+
     return {...(offer as Offer), plan, clients: checkClients(plan, offer.clients)}
   } catch (error) {
     if (error instanceof UsageError) throw new Refusal(400, error.detail)
@@ -96,7 +113,8 @@ const invalidOffer = () => new Refusal(400, 'the offer is invalid')
 /** The version of nats with protocol 1. Its offers do not contain the version. */
 const FIRST_VERSION = '0.1.0'
 
-export const release = (version: string, protocol: unknown): string => `nats ${version} (protocol ${protocol})`
+export const release = (version: string, protocol: unknown): string =>
+  `nats ${version} (protocol ${protocol})`
 
 function otherVersion({version = FIRST_VERSION, protocol}: Partial<Offer>, own: string): Refusal {
   const other = release(version, protocol)
@@ -108,15 +126,23 @@ function otherVersion({version = FIRST_VERSION, protocol}: Partial<Offer>, own: 
 
 function checkClients(plan: BenchmarkPlan, clients: unknown): number[] {
   const all = assignRoles(plan).length
-  const isValid = Array.isArray(clients) && clients.length > 0 && clients.every((client) => isWhole(client, all - 1))
-  if (!isValid || new Set(clients).size < clients.length) throw new Refusal(400, 'the clients do not match the plan')
+  const isValid =
+    Array.isArray(clients) &&
+    clients.length > 0 &&
+    clients.every((client) => isWhole(client, all - 1))
+  if (!isValid || new Set(clients).size < clients.length) {
+    throw new Refusal(400, 'the clients do not match the plan')
+  }
+
   return clients
 }
 
 const isFlag = (value: unknown) => typeof value === 'boolean'
 const isCount = (value: unknown) => isWhole(value)
-const isObject = (value: unknown) => typeof value === 'object' && value !== null && !Array.isArray(value)
-const isConsumer = (value: unknown) => isObject(value) && isName(String((value as ConsumerConfig).name ?? ''))
+const isObject = (value: unknown) =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+const isConsumer = (value: unknown) =>
+  isObject(value) && isName(String((value as ConsumerConfig).name ?? ''))
 
 const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
   available: isCount,
@@ -130,7 +156,11 @@ const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
   retention: (value) => typeof value === 'string',
 }
 
-/** Checks what the coordinator has found out about the stream or bucket. @throws UsageError */
+/**
+ * Checks what the coordinator has found out about the stream or bucket.
+ *
+ * @throws UsageError
+ */
 export function checkFacts(kind: BenchKindName, facts: unknown): WorkloadFacts {
   if (!isObject(facts)) throw new UsageError('the facts are missing')
   const given = facts as {[fact: string]: unknown}

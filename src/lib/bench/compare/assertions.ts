@@ -2,7 +2,14 @@ import {UsageError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {quote} from '../../base/secrets.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../base/units.ts'
-import {FIGURES, type FigureName, type FigureUnit, figure, formatAmount, summarizeFigure} from '../report/figures.ts'
+import {
+  FIGURES,
+  type FigureName,
+  type FigureUnit,
+  figure,
+  formatAmount,
+  summarizeFigure,
+} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
 import type {ResultGroup} from './compare.ts'
 
@@ -14,11 +21,20 @@ const OPERATORS = {
   '<': (a: number, b: number) => a < b,
 }
 
-/** A condition for a figure. `value` has the unit of the figure, or is a ratio to the first result. */
-type Assertion = {text: string; name: FigureName; operator: keyof typeof OPERATORS; value: number; relative: boolean}
+/**
+ * A condition for a figure. `value` has the unit of the figure, or is a ratio to the first result.
+ */
+type Assertion = {
+  text: string
+  name: FigureName
+  operator: keyof typeof OPERATORS
+  value: number
+  relative: boolean
+}
 
 const GRAMMAR = /^\s*([a-z][\w.-]*)\s*(>=|<=|==|>|<)\s*(\S+)\s*$/i
-const FORM = 'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
+const FORM =
+  'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
 
 /** Multiplies a number. Returns undefined if it is missing or negative. */
 const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
@@ -28,28 +44,42 @@ const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
 const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
   rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
   count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
-  byte_rate: {wanted: 'a size, for example 100MiB', read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text)},
+  byte_rate: {
+    wanted: 'a size, for example 100MiB',
+    read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text),
+  },
   seconds: {
     wanted: 'a duration, for example 10s',
     read: (text) => scaled(parseDuration(text), 1 / 1000) ?? parseDecimal(text),
   },
-  latency: {wanted: 'a duration, for example 5ms', read: (text) => scaled(parseDuration(text), 1000)},
+  latency: {
+    wanted: 'a duration, for example 5ms',
+    read: (text) => scaled(parseDuration(text), 1000),
+  },
 }
 
-/** Reads `NAME OPERATOR VALUE`, such as `rate >= 10k`, `p99 <= 5ms` or `rate >= 0.95x`. @throws UsageError */
+/**
+ * Reads `NAME OPERATOR VALUE`, such as `rate >= 10k`, `p99 <= 5ms` or `rate >= 0.95x`.
+ *
+ * @throws UsageError
+ */
 export function parseAssertion(text: string): Assertion {
   const [, name = '', operator = '', value = ''] = GRAMMAR.exec(text) ?? []
   if (!operator) throw new UsageError(`--assert: ${quote(text)} is not an assertion`, FORM)
-  if (!Object.hasOwn(FIGURES, name))
+  if (!Object.hasOwn(FIGURES, name)) {
     throw new UsageError(
       `--assert: unknown figure ${quote(name)}`,
       `the figures are ${Object.keys(FIGURES).join(', ')}`,
     )
+  }
+
   const ratio = /^(\d+(?:\.\d+)?|\.\d+)x$/i.exec(value)
   const {wanted, read} = READERS[figure(name as FigureName).unit]
   const number = ratio ? Number(ratio[1]) : read(value)
-  if (number === undefined)
+  if (number === undefined) {
     throw new UsageError(`--assert: ${quote(value)} is not ${wanted}, which ${name} needs`, FORM)
+  }
+
   return {
     text: text.trim(),
     name: name as FigureName,
@@ -61,7 +91,11 @@ export function parseAssertion(text: string): Assertion {
 
 type Finding = {assertion: string; held: boolean; found?: number; wanted?: number; ratio?: number}
 
-/** Checks an assertion. @param first the result that ratios refer to */
+/**
+ * Checks an assertion.
+ *
+ * @param first the result that ratios refer to
+ */
 export function check(
   {text, name, operator, value, relative}: Assertion,
   result: BenchmarkResult,
@@ -69,7 +103,10 @@ export function check(
 ): Finding {
   const found = summarizeFigure(result, name)?.value
   const base = relative ? summarizeFigure(first, name)?.value : undefined
-  if (found === undefined || (relative && base === undefined)) return {assertion: text, held: false, found}
+  if (found === undefined || (relative && base === undefined)) {
+    return {assertion: text, held: false, found}
+  }
+
   const wanted = base === undefined ? value : value * base
   const ratio = base ? found / base : undefined
   return {assertion: text, held: OPERATORS[operator](found, wanted), found, wanted, ratio}
@@ -82,7 +119,10 @@ export function explain({assertion, found, ratio}: Finding, name: FigureName): s
 }
 
 /** Checks all assertions for all results. Ratios are not checked for the first result. */
-export const checkAll = (groups: ResultGroup[], assertions: Assertion[]): (Finding & {label: string; text: string})[] =>
+export const checkAll = (
+  groups: ResultGroup[],
+  assertions: Assertion[],
+): (Finding & {label: string; text: string})[] =>
   groups.flatMap(({title, entries}) =>
     assertions.flatMap((assertion) =>
       (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {

@@ -20,16 +20,22 @@ type Entry = Read & {label: string}
 export type ResultGroup = {title: string; entries: Entry[]}
 
 /**
- * Groups the results of each file. Files with one result each are compared with the first file. Files with several
- * results, from plans, are compared by name. The results of a single file are compared with the first one of their
- * kind.
+ * Groups the results of each file. Files with one result each are compared with the first file.
+ * Files with several results, from plans, are compared by name. The results of a single file are
+ * compared with the first one of their kind.
  */
 export function groupResults(files: Read[][]): ResultGroup[] {
   const isSingle = files.length === 1
   if (!isSingle && files.every((results) => results.length === 1)) {
     const all = files.flat()
-    return [{title: [...new Set(all.map(({result}) => result.plan.kind))].join(', '), entries: labelled(all, false)}]
+    return [
+      {
+        title: [...new Set(all.map(({result}) => result.plan.kind))].join(', '),
+        entries: labelled(all, false),
+      },
+    ]
   }
+
   const groups = new Map<string, Read[]>()
   for (const results of files) {
     const unique = uniqueNames()
@@ -39,6 +45,7 @@ export function groupResults(files: Read[][]): ResultGroup[] {
       groups.set(key, [...(groups.get(key) ?? []), read])
     }
   }
+
   return [...groups].map(([title, reads]) => ({title, entries: labelled(reads, isSingle)}))
 }
 
@@ -54,7 +61,10 @@ function uniqueNames(): (name: string) => string {
 /** Labels results with their files, or within one file with their names. */
 function labelled(reads: Read[], withinFile: boolean): Entry[] {
   const unique = uniqueNames()
-  return reads.map((read) => ({...read, label: unique((withinFile && read.result.name) || read.file)}))
+  return reads.map((read) => ({
+    ...read,
+    label: unique((withinFile && read.result.name) || read.file),
+  }))
 }
 
 export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledResult[] =>
@@ -66,9 +76,20 @@ export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledRes
     })),
   )
 
-const IGNORED_FIELDS = new Set(['subject', 'stream', 'consumer', 'bucket', 'repeat', 'purge', 'kind'])
+const IGNORED_FIELDS = new Set([
+  'subject',
+  'stream',
+  'consumer',
+  'bucket',
+  'repeat',
+  'purge',
+  'kind',
+])
 
-/** Reasons to doubt a comparison: different plans, servers or machines, and the warnings of each result. */
+/**
+ * Reasons to doubt a comparison: different plans, servers or machines, and the warnings of each
+ * result.
+ */
 export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
   const [first, ...others] = entries
   const own = entries.flatMap(({label, result: {incomplete, warnings, agents}}) =>
@@ -78,15 +99,20 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
       ...warnings,
     ].map((warning) => `${label}: ${warning}`),
   )
+
   const between = others.flatMap(({label, result}) => {
-    const [kind, baseKind] = [result.plan.kind, first!.result.plan.kind]
+    const kind = result.plan.kind
+    const baseKind = first!.result.plan.kind
     const settings = differences(settingsOf(first!.result), settingsOf(result))
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
     const environment = differences(environmentOf(first!.result), environmentOf(result))
+
     // Jobs of one plan differ intentionally.
     const isComparable = plan.length === 0 || withinFile
     return [
-      ...(isComparable ? [] : [`${label} is not comparable with ${first!.label}: ${plan.join(', ')}`]),
+      ...(isComparable
+        ? []
+        : [`${label} is not comparable with ${first!.label}: ${plan.join(', ')}`]),
       ...(environment.length > 0
         ? [`${label} ran in another environment than ${first!.label}: ${environment.join(', ')}`]
         : []),
@@ -102,13 +128,23 @@ const differences = (before: Facts, after: Facts): string[] =>
     .filter((name) => before[name] !== after[name])
     .map((name) => `${name} ${shown(after[name])} instead of ${shown(before[name])}`)
 
-const shown = (value: unknown) => (typeof value === 'number' ? number(value) : String(value ?? 'none'))
+const shown = (value: unknown) =>
+  typeof value === 'number' ? number(value) : String(value ?? 'none')
 
-const STREAM_FIELDS = ['storage', 'num_replicas', 'retention', 'discard', 'compression', 'max_msgs_per_subject']
+const STREAM_FIELDS = [
+  'storage',
+  'num_replicas',
+  'retention',
+  'discard',
+  'compression',
+  'max_msgs_per_subject',
+]
 
 function settingsOf({plan, stream}: BenchmarkResult): Facts {
   const facts = Object.entries(planFacts(plan)).filter(([name]) => !IGNORED_FIELDS.has(name))
-  const ofStream = stream ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]]) : []
+  const ofStream = stream
+    ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
+    : []
   return Object.fromEntries([...facts, ...ofStream])
 }
 
@@ -131,8 +167,8 @@ function environmentOf({server, environment, agents}: BenchmarkResult): Facts {
 const MIN_RUNS = 3
 
 /**
- * `same`: the runs of both results overlap, or the figures are equal. `unknown`: there are too few runs. `different`:
- * more is neither better nor worse.
+ * `same`: the runs of both results overlap, or the figures are equal. `unknown`: there are too few
+ * runs. `different`: more is neither better nor worse.
  */
 type Verdict = 'better' | 'worse' | 'same' | 'different' | 'unknown'
 
@@ -147,7 +183,8 @@ export function computeDifference(
   other: BenchmarkResult,
   name: FigureName,
 ): Difference | undefined {
-  const [before, after] = [summarizeFigure(first, name), summarizeFigure(other, name)]
+  const before = summarizeFigure(first, name)
+  const after = summarizeFigure(other, name)
   if (!before || !after) return undefined
   return {
     first: before.value,
@@ -157,20 +194,28 @@ export function computeDifference(
   }
 }
 
-/** Any difference in faults counts. Other figures vary between runs, so the runs of both results must not overlap. */
+/**
+ * Any difference in faults counts. Other figures vary between runs, so the runs of both results
+ * must not overlap.
+ */
 function verdictOf(name: FigureName, before: Figure, after: Figure): Verdict {
   const {over, more} = figure(name)
-  const [a, b] = [before.runs, after.runs]
+  const a = before.runs
+  const b = after.runs
+
   if (over !== 'sum') {
     if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
     if (largest(a) >= smallest(b) && largest(b) >= smallest(a)) return 'same'
   }
+
   if (before.value === after.value) return 'same'
   if (!more) return 'different'
   return after.value > before.value === (more === 'better') ? 'better' : 'worse'
 }
 
-/** A comparison for --json: the figures of each result, and their differences from the first one. */
+/**
+ * A comparison for --json: the figures of each result, and their differences from the first one.
+ */
 export const toComparisonJson = (groups: ResultGroup[]) =>
   groups.map(({title, entries}) => ({
     title,
@@ -181,20 +226,34 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       name: result.name,
       kind: result.plan.kind,
       runs: result.runs.length,
-      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => summarizeFigure(result, name)?.value),
+      figures: byName(
+        Object.keys(FIGURES) as FigureName[],
+        (name) => summarizeFigure(result, name)?.value,
+      ),
       differences:
-        i === 0 ? undefined : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
+        i === 0
+          ? undefined
+          : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
     })),
   }))
 
-const byName = <T>(names: FigureName[], of: (name: FigureName) => T | undefined): {[name in FigureName]?: T} =>
-  Object.fromEntries(names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined))
+const byName = <T>(
+  names: FigureName[],
+  of: (name: FigureName) => T | undefined,
+): {[name in FigureName]?: T} =>
+  Object.fromEntries(
+    names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined),
+  )
 
 export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries
-  const figures = COMPARED.filter((name) => entries.some(({result}) => summarizeFigure(result, name)))
+  const figures = COMPARED.filter((name) =>
+    entries.some(({result}) => summarizeFigure(result, name)),
+  )
   const head = ['Figure', first!.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
-  const cell = (name: FigureName, {result}: Entry) => formatAmount(name, summarizeFigure(result, name)?.value)
+  const cell = (name: FigureName, {result}: Entry) =>
+    formatAmount(name, summarizeFigure(result, name)?.value)
+
   const rows = figures.map((name) => [
     name === 'rate' ? 'Rate' : figure(name).head,
     cell(name, first!),
@@ -203,23 +262,33 @@ export function renderGroup({title, entries}: ResultGroup): Text {
       renderDifference(computeDifference(first!.result, entry.result, name)),
     ]),
   ])
+
   const runs = entries.map(({result}) => result.runs.length)
   const table = renderTable(title, head, [
     ...rows,
     ['Runs', ...runs.flatMap((count, i) => [number(count), ...(i > 0 ? [''] : [])])],
   ])
   if (others.length === 0) return table
+
   const note = runs.some((count) => count < MIN_RUNS)
     ? `Too few runs to judge significance; measure with --repeat ${MIN_RUNS} or more.`
     : 'better, worse: the difference exceeds the variation between runs.'
   return join([table, note], '\n')
 }
 
-const VERDICTS = {better: ', better', worse: ', worse', different: '', same: ', within noise', unknown: ''}
+const VERDICTS = {
+  better: ', better',
+  worse: ', worse',
+  different: '',
+  same: ', within noise',
+  unknown: '',
+}
 
 function renderDifference(difference: Difference | undefined): string {
   if (!difference) return ''
   const {ratio, value, first, verdict} = difference
   if (value === first) return '='
-  return (ratio === undefined ? `+${number(value - first)}` : `${ratio.toFixed(2)}x`) + VERDICTS[verdict]
+  return (
+    (ratio === undefined ? `+${number(value - first)}` : `${ratio.toFixed(2)}x`) + VERDICTS[verdict]
+  )
 }

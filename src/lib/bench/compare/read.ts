@@ -12,21 +12,29 @@ export type Read = {file: string; result: BenchmarkResult}
 const MAX_BYTES = 1024 ** 3
 
 /**
- * Reads a file with one result, or with the array of results that a plan file produces; `-` is stdin.
+ * Reads a file with one result, or with the array of results that a plan file produces; `-` is
+ * stdin.
  *
  * @throws CliError that names the file if it cannot be read or contains something else
  */
 export async function readResults(file: string, signal: AbortSignal): Promise<Read[]> {
   const name = inputName(file)
-  const document = parseDocument(name, await readInputText(file, {maxSize: MAX_BYTES, signal}), HINT)
+  const document = parseDocument(
+    name,
+    await readInputText(file, {maxSize: MAX_BYTES, signal}),
+    HINT,
+  )
+
   const results = Array.isArray(document) ? document : [document]
   if (results.length === 0) throw new CliError(`${name} has no results: it is an empty array`)
+
   for (const [i, result] of results.entries()) {
     const fault = findProblem(result)
     if (!fault) continue
     const which = Array.isArray(document) ? `, result ${i + 1}` : ''
     throw new CliError(`${name}${which} is not a benchmark result: ${fault}`, {hint: HINT})
   }
+
   return results.map((result: BenchmarkResult) => ({file: file === '-' ? 'stdin' : file, result}))
 }
 
@@ -36,15 +44,26 @@ type Check = (value: unknown, at: string) => string | undefined
 const is =
   (wanted: string, test: (value: unknown) => boolean): Check =>
   (value, at) =>
-    test(value) ? undefined : `${at || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
+    test(value)
+      ? undefined
+      : `${at || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
 
 const text = is('a text', (value) => typeof value === 'string')
-const count = is('a number from 0 up', (value) => typeof value === 'number' && value >= 0 && Number.isFinite(value))
+const count = is(
+  'a number from 0 up',
+  (value) => typeof value === 'number' && value >= 0 && Number.isFinite(value),
+)
 const number = is('a number', (value) => typeof value === 'number' && Number.isFinite(value))
 const truth = is('true or false', (value) => typeof value === 'boolean')
-const record = is('an object', (value) => typeof value === 'object' && value !== null && !Array.isArray(value))
+const record = is(
+  'an object',
+  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+)
 const array = is('an array', Array.isArray)
-const positive = is('a number above 0', (value) => typeof value === 'number' && value > 0 && Number.isFinite(value))
+const positive = is(
+  'a number above 0',
+  (value) => typeof value === 'number' && value > 0 && Number.isFinite(value),
+)
 const time = is('a time', (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)))
 const histogram = is('an HdrHistogram', (value) => {
   try {
@@ -54,22 +73,29 @@ const histogram = is('an HdrHistogram', (value) => {
   }
 })
 
-const oneOf = (...values: string[]) => is(`one of ${values.join(', ')}`, (value) => values.includes(value as string))
+const oneOf = (...values: string[]) =>
+  is(`one of ${values.join(', ')}`, (value) => values.includes(value as string))
 
 const optional =
   (check: Check): Check =>
   (value, at) =>
     value === undefined ? undefined : check(value, at)
 
-const first = (problems: (string | undefined)[]) => problems.find((problem) => problem !== undefined)
+const first = (problems: (string | undefined)[]) =>
+  problems.find((problem) => problem !== undefined)
 
 const object =
   (members: Record<string, Check>): Check =>
   (value, at) => {
     const problem = record(value, at)
     if (problem) return problem
+
     const values = value as Record<string, unknown>
-    return first(Object.entries(members).map(([name, check]) => check(values[name], at ? `${at}.${name}` : name)))
+    return first(
+      Object.entries(members).map(([name, check]) =>
+        check(values[name], at ? `${at}.${name}` : name),
+      ),
+    )
   }
 
 const list =
@@ -82,10 +108,21 @@ const list =
     return first(elements.map((element, i) => check(element, `${at}[${i}]`)))
   }
 
-const numbers = (check: Check, ...names: string[]) => Object.fromEntries(names.map((name) => [name, check]))
+const numbers = (check: Check, ...names: string[]) =>
+  Object.fromEntries(names.map((name) => [name, check]))
 
 const totals = {
-  ...numbers(count, 'messages', 'bytes', 'seconds', 'rate', 'byte_rate', 'errors', 'retries', 'reconnects'),
+  ...numbers(
+    count,
+    'messages',
+    'bytes',
+    'seconds',
+    'rate',
+    'byte_rate',
+    'errors',
+    'retries',
+    'reconnects',
+  ),
   ...numbers(count, 'lost', 'duplicates', 'redelivered'),
   error_messages: list(object({message: text, count})),
   latency: optional(
@@ -149,7 +186,9 @@ const result = object({
       started: time,
       wanted_rate: optional(count),
       publishers: optional(object(totals)),
-      clients: list(object({...totals, client: count, role: oneOf(...ROLES), agent: optional(text)})),
+      clients: list(
+        object({...totals, client: count, role: oneOf(...ROLES), agent: optional(text)}),
+      ),
       timeline: object({interval_ms: positive, messages: list(count)}),
       interrupted: optional(truth),
     }),
@@ -175,6 +214,7 @@ const result = object({
 })
 
 /**
- * Describes why a value is not a result: `runs[0].rate is not a number from 0 up`. Checks all members that reports use.
+ * Describes why a value is not a result: `runs[0].rate is not a number from 0 up`. Checks all
+ * members that reports use.
  */
 export const findProblem = (value: unknown): string | undefined => result(value, '')

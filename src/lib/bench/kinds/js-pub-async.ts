@@ -7,7 +7,10 @@ export const jsPubAsync: BenchmarkKind = {
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: createBenchFlags({...publishToStream, ...batch('Maximum unacknowledged messages of a client')}),
+  flags: createBenchFlags({
+    ...publishToStream,
+    ...batch('Maximum unacknowledged messages of a client'),
+  }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) =>

@@ -10,7 +10,11 @@ export const jsPubFast: BenchmarkKind = {
   flags: createBenchFlags({
     ...publishToStream,
     ...batch('Maximum messages between two acknowledgements'),
-    'max-outstanding-acks': number('a number', 'Maximum outstanding acknowledgements; a higher value is faster', 1000),
+    'max-outstanding-acks': number(
+      'a number',
+      'Maximum outstanding acknowledgements; a higher value is faster',
+      1000,
+    ),
   }),
   settings: (options) => ({
     stream: planStream(options),

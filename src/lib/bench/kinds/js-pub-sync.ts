@@ -10,5 +10,6 @@ export const jsPubSync: BenchmarkKind = {
   flags: createBenchFlags(publishToStream),
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
-  workload: async (options) => (await import('../workload/js-publish.ts')).publishToStream(options, 1),
+  workload: async (options) =>
+    (await import('../workload/js-publish.ts')).publishToStream(options, 1),
 }

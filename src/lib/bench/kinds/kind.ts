@@ -1,7 +1,13 @@
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../flags.ts'
 import type {BenchmarkSettings, ClientRole} from '../plan.ts'
-import type {SetupContext, Workload, WorkloadFacts, WorkloadOptions, WorkloadSetup} from '../workload/workload.ts'
+import type {
+  SetupContext,
+  Workload,
+  WorkloadFacts,
+  WorkloadOptions,
+  WorkloadSetup,
+} from '../workload/workload.ts'
 
 type Clients = {
   role: ClientRole
@@ -17,7 +23,10 @@ export type BenchmarkKind = {
   title: string
   /** The clients. Their number is `--clients`. */
   clients: Clients
-  /** Clients that receive the messages. Their number is `--subscribers`. If a kind has them, only they are measured. */
+  /**
+   * Clients that receive the messages. Their number is `--subscribers`. If a kind has them, only
+   * they are measured.
+   */
   subscribers?: Clients
   /** Describes how a run is timed: `from … to …` */
   timed: string
@@ -30,7 +39,9 @@ export type BenchmarkKind = {
   setUp?(context: SetupContext): Promise<WorkloadSetup>
   /** The subjects of the bucket. The `--subjects` of an agent must include them. */
   storedOn?(plan: BenchmarkSettings): string
-  /** The facts that `setUp` collects for the workload. An agent checks that it receives all of them. */
+  /**
+   * The facts that `setUp` collects for the workload. An agent checks that it receives all of them.
+   */
   facts?: (keyof WorkloadFacts)[]
   /** Creates the work of one client. */
   workload(options: WorkloadOptions): Promise<Workload>

@@ -9,7 +9,12 @@ export const kvPut: BenchmarkKind = {
   args: {},
   flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleep}),
   settings: (options) => ({
-    bucket: {...planKvBucket(options), ...planStorage(options), history: options.history ?? 1, purge: options.purge},
+    bucket: {
+      ...planKvBucket(options),
+      ...planStorage(options),
+      history: options.history ?? 1,
+      purge: options.purge,
+    },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingKeys(context),
   storedOn: ({bucket}) => `$KV.${bucket!.name}.>`,

@@ -1,5 +1,12 @@
 import {Flags} from '../../flags/flags.ts'
-import {type BenchOptions, createBenchFlags, payload, subjectArg, subjects, throughput} from '../flags.ts'
+import {
+  type BenchOptions,
+  createBenchFlags,
+  payload,
+  subjectArg,
+  subjects,
+  throughput,
+} from '../flags.ts'
 import {type BenchmarkSettings, MARK_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'
@@ -12,7 +19,10 @@ export const latency: BenchmarkKind = {
   clients: {role: 'requester', share: 'split', latencyOf: 'round trip'},
   timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
-  flags: createBenchFlags({...payload, ...subjects, ...throughput, request}, {msgs: '10000', throughput: '1000'}),
+  flags: createBenchFlags(
+    {...payload, ...subjects, ...throughput, request},
+    {msgs: '10000', throughput: '1000'},
+  ),
   settings: (options) => ({
     messages: getMessageCount(options, 10_000),
     rate: options.throughput || 1000,

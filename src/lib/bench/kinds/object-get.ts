@@ -8,11 +8,17 @@ export const objectGet: BenchmarkKind = {
   timed: `${FROM_START} the last byte of the last object, its digest verified. The latency is that of a whole object.`,
   args: {},
   flags: createBenchFlags(
-    {...objects, size: objectSize({summary: 'Expected size of an object; other sizes are reported'})},
+    {
+      ...objects,
+      size: objectSize({summary: 'Expected size of an object; other sizes are reported'}),
+    },
     {size: undefined, msgs: '100', bucket: 'benchobjects'},
   ),
   receives: true,
-  settings: (options) => ({messages: getMessageCount(options, 100), bucket: planObjectStore(options)}),
+  settings: (options) => ({
+    messages: getMessageCount(options, 100),
+    bucket: planObjectStore(options),
+  }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket!.name}.>`,
   facts: ['direct', 'values'],

@@ -7,11 +7,18 @@ export const objectPut: BenchmarkKind = {
   clients: {role: 'putter', share: 'split', latencyOf: 'put'},
   timed: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
   args: {},
-  flags: createBenchFlags({...objects, ...newObjects}, {msgs: '100', bucket: 'benchobjects', size: '1MiB'}),
+  flags: createBenchFlags(
+    {...objects, ...newObjects},
+    {msgs: '100', bucket: 'benchobjects', size: '1MiB'},
+  ),
   settings: (options) => ({
     messages: getMessageCount(options, 100),
     size: options.size ?? 1024 * 1024,
-    bucket: {...planObjectStore(options), ...planStorage(options), chunkSize: options['chunk-size']},
+    bucket: {
+      ...planObjectStore(options),
+      ...planStorage(options),
+      chunkSize: options['chunk-size'],
+    },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
   storedOn: ({bucket}) => `$O.${bucket!.name}.>`,

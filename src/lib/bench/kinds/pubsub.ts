@@ -10,7 +10,11 @@ export const pubsub: BenchmarkKind = {
   args: subjectArg('Subject to publish and subscribe to'),
   flags: createBenchFlags({
     ...publish,
-    subscribers: number('a number of subscribers', 'Number of subscribers; each expects all messages', MAX_CLIENTS),
+    subscribers: number(
+      'a number of subscribers',
+      'Number of subscribers; each expects all messages',
+      MAX_CLIENTS,
+    ),
   }),
   minSize: () => STAMP_BYTES,
   setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),

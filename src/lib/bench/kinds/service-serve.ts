@@ -9,7 +9,10 @@ export const serviceServe: BenchmarkKind = {
   hasWildcards: true,
   flags: createBenchFlags(
     {
-      msgs: number('a number of requests', 'Stop after this many requests (default when interrupted)'),
+      msgs: number(
+        'a number of requests',
+        'Stop after this many requests (default when interrupted)',
+      ),
       size: size({summary: 'Size of a reply'}),
       ...sleep,
     },

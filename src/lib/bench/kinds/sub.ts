@@ -9,7 +9,10 @@ export const sub: BenchmarkKind = {
   hasWildcards: true,
   flags: createBenchFlags(
     {
-      multisubject: {...multisubject, summary: 'Subscribe to SUBJECT.*, which publishers with --multisubject use'},
+      multisubject: {
+        ...multisubject,
+        summary: 'Subscribe to SUBJECT.*, which publishers with --multisubject use',
+      },
       ...expectedSize,
     },
     {size: undefined},

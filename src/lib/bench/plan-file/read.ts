@@ -9,11 +9,22 @@ import {renderTable} from '../../output/table.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
-import {combinations, type JobField, type MatrixAxis, planJob, readFields, readSweep, type Work} from './jobs.ts'
+import {
+  combinations,
+  type JobField,
+  type MatrixAxis,
+  planJob,
+  readFields,
+  readSweep,
+  type Work,
+} from './jobs.ts'
 
 /** Stages run one after the other, the jobs of a stage at the same time. */
 type PlanFile = {name?: string; stages: PlanStage[]}
-/** `written` is the name in the file; `name` includes the values of a sweep: `sizes size=16 clients=4`. */
+/**
+ * `written` is the name in the file; `name` includes the values of a sweep:
+ * `sizes size=16 clients=4`.
+ */
 export type PlanStage = {name: string; written: string; jobs: PlanJob[]}
 export type PlanJob = {name: string} & Work
 
@@ -34,15 +45,20 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   const {root} = document
   const plan = document.entries(root, 'a plan')
   document.checkKeys(plan, ['name', 'defaults', 'stages'], 'a plan')
+
   const name = optionalText(document, plan, 'name')
   const defaults = readFields(document, optionalEntries(document, plan, 'defaults'), 'a job')
-  const drafts = itemsOf(document, plan, 'stages', '- name: first', {what: 'a plan', at: root.at}).map((item) =>
-    readStage(document, item),
-  )
+  const drafts = itemsOf(document, plan, 'stages', '- name: first', {
+    what: 'a plan',
+    at: root.at,
+  }).map((item) => readStage(document, item))
   document.throwFaults()
 
   document.checkNames(drafts, 'stages')
-  const count = sum(drafts.map(({sweeps}) => sweeps.reduce((size, {values}) => size * values.length, 1)))
+  const count = sum(
+    drafts.map(({sweeps}) => sweeps.reduce((size, {values}) => size * values.length, 1)),
+  )
+
   if (count > MAX_STAGES) {
     const at = drafts.find(({sweeps}) => sweeps.length > 0)?.sweeps[0]?.at ?? root.at
     document.fault(
@@ -50,18 +66,26 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
       `sweeps produce ${number(count)} stages, but the maximum is ${number(MAX_STAGES)}; remove some values`,
     )
   }
+
   document.throwFaults()
 
   const used = new Set<string>()
   const stages: PlanStage[] = []
   for (const draft of drafts) stages.push(...(await resolve(document, draft, defaults, used)))
-  for (const [name, {key, keyAt}] of defaults)
+
+  for (const [name, {key, keyAt}] of defaults) {
     if (!used.has(name)) document.fault(keyAt, `no job of this plan uses ${key}`)
+  }
+
   document.throwFaults()
   return {name, stages}
 }
 
-function optionalText(document: YamlDocument, entries: Map<string, YamlEntry>, name: string): string | undefined {
+function optionalText(
+  document: YamlDocument,
+  entries: Map<string, YamlEntry>,
+  name: string,
+): string | undefined {
   const entry = entries.get(name)
   return entry && document.text(entry, name)
 }
@@ -94,11 +118,17 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
   const at = stage.get('name')?.at ?? item.at
   if (!stage.has('name')) document.fault(item.at, 'a stage needs a name')
   const name = optionalText(document, stage, 'name') ?? ''
-  const jobs = itemsOf(document, stage, 'jobs', '- kind: pub', {what: 'a stage', at: item.at}).map((job) =>
-    readJob(document, job),
+  const jobs = itemsOf(document, stage, 'jobs', '- kind: pub', {what: 'a stage', at: item.at}).map(
+    (job) => readJob(document, job),
   )
   const sweep = readSweep(document, optionalEntries(document, stage, 'sweep'))
-  return {name, at, jobs, sweeps: [sweep, ...jobs.map((job, i) => readSweep(document, job.sweep, i))].flat()}
+
+  return {
+    name,
+    at,
+    jobs,
+    sweeps: [sweep, ...jobs.map((job, i) => readSweep(document, job.sweep, i))].flat(),
+  }
 }
 
 function readJob(document: YamlDocument, item: YamlValue): JobDraft {
@@ -106,12 +136,21 @@ function readJob(document: YamlDocument, item: YamlValue): JobDraft {
   const sweep = optionalEntries(document, entries, 'sweep')
   const fields = readFields(document, entries, 'a job', ['name', 'sweep'])
   fields.delete('sweep')
-  for (const [name, {key, keyAt}] of readFields(document, sweep, 'a sweep'))
-    if (fields.has(name)) document.fault(keyAt, `${key} is both a field and in the sweep of this job; remove one`)
+
+  for (const [name, {key, keyAt}] of readFields(document, sweep, 'a sweep')) {
+    if (fields.has(name)) {
+      document.fault(keyAt, `${key} is both a field and in the sweep of this job; remove one`)
+    }
+  }
+
   return {fields, sweep, at: item.at}
 }
 
-/** Creates a stage for each combination of a sweep. @param used collects the names of used defaults */
+/**
+ * Creates a stage for each combination of a sweep.
+ *
+ * @param used collects the names of used defaults
+ */
 async function resolve(
   document: YamlDocument,
   {name: written, jobs: drafts, sweeps}: StageDraft,
@@ -121,26 +160,43 @@ async function resolve(
   const usedAxes = new Set<MatrixAxis>()
   const names = jobNames(document, drafts)
   const stages: PlanStage[] = []
+
   for (const {values, label} of combinations(sweeps, names)) {
     const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
       const fields = new Map<string, JobField>()
-      for (const [name, entry] of defaults) fields.set(name, {...entry, optional: true, use: () => used.add(name)})
+      for (const [name, entry] of defaults) {
+        fields.set(name, {...entry, optional: true, use: () => used.add(name)})
+      }
+
       // Values of the job's own sweep come last, and replace those of the stage's sweep.
-      for (const {axis, value} of values)
-        if (axis.job === i || axis.job === undefined)
-          fields.set(axis.name, {...value, optional: axis.job === undefined, use: () => usedAxes.add(axis)})
+      for (const {axis, value} of values) {
+        if (axis.job === i || axis.job === undefined) {
+          fields.set(axis.name, {
+            ...value,
+            optional: axis.job === undefined,
+            use: () => usedAxes.add(axis),
+          })
+        }
+      }
+
       for (const [name, entry] of draft.fields) fields.set(name, entry)
       // A default that a job replaces counts as used.
       for (const [name, {keyAt}] of defaults) if (fields.get(name)!.keyAt !== keyAt) used.add(name)
       fields.delete('name')
+
       const work = await planJob(document, fields, draft.at)
       if (work) jobs.push({name: names[i]!, ...work})
     }
     stages.push({name: written + label, written, jobs})
   }
-  for (const axis of sweeps)
-    if (!usedAxes.has(axis)) document.fault(axis.at, `no job of this stage uses ${axis.values[0]!.key} of the sweep`)
+
+  for (const axis of sweeps) {
+    if (!usedAxes.has(axis)) {
+      document.fault(axis.at, `no job of this stage uses ${axis.values[0]!.key} of the sweep`)
+    }
+  }
+
   return stages
 }
 
@@ -161,17 +217,31 @@ function jobNames(document: YamlDocument, drafts: JobDraft[]): string[] {
 
 const MAX_BYTES = 1 << 20
 
-/** Reads the argument of `bench run`: a file, `-` for stdin, or a plan in braces. @throws NotFoundError; as readPlan */
+/**
+ * Reads the argument of `bench run`: a file, `-` for stdin, or a plan in braces.
+ *
+ * @throws NotFoundError; as readPlan
+ */
 export async function loadPlan(plan: string, signal: AbortSignal): Promise<PlanFile> {
   if (plan.trimStart().startsWith('{')) return readPlan(plan, 'PLAN')
-  const text = await readInputText(plan, {maxSize: MAX_BYTES, absentCode: ExitCode.NotFound, signal})
+  const text = await readInputText(plan, {
+    maxSize: MAX_BYTES,
+    absentCode: ExitCode.NotFound,
+    signal,
+  })
   return readPlan(text, plan === '-' ? 'stdin' : plan)
 }
 
-/** Selects stages by name. The name in the file selects all combinations of a sweep. @throws UsageError */
+/**
+ * Selects stages by name. The name in the file selects all combinations of a sweep.
+ *
+ * @throws UsageError
+ */
 export function selectStages(stages: PlanStage[], names: string[] | undefined): PlanStage[] {
   if (!names) return stages
-  const hasName = (name: string) => (stage: PlanStage) => stage.name === name || stage.written === name
+
+  const hasName = (name: string) => (stage: PlanStage) =>
+    stage.name === name || stage.written === name
   for (const name of names) {
     if (stages.some(hasName(name))) continue
     const known = [...new Set(stages.map(({written}) => written))]
@@ -181,6 +251,7 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
       near ? `did you mean ${near}?` : `there are ${list(known)}`,
     )
   }
+
   return stages.filter((stage) => names.some((name) => hasName(name)(stage)))
 }
 
@@ -205,11 +276,24 @@ export function renderPlan({name, stages}: PlanFile): Text {
 }
 
 export function renderResults(results: BenchmarkResult[]): Text {
-  const head = ['Stage and job', 'Messages', 'Messages/s', 'Bytes/s', 'p50', 'p99', 'Errors', 'Lost']
+  const head = [
+    'Stage and job',
+    'Messages',
+    'Messages/s',
+    'Bytes/s',
+    'p50',
+    'p99',
+    'Errors',
+    'Lost',
+  ]
+
   const rows = results.map(({name = '', runs, rate}) => {
-    const total = (figure: 'messages' | 'errors' | 'lost' | 'byte_rate') => sum(runs.map((run) => run[figure]))
+    const total = (figure: 'messages' | 'errors' | 'lost' | 'byte_rate') =>
+      sum(runs.map((run) => run[figure]))
     const latency = mergeLatencies(runs.map((run) => run.latency))
-    const time = (microseconds: number | undefined) => (microseconds === undefined ? '' : duration(microseconds / 1000))
+    const time = (microseconds: number | undefined) =>
+      microseconds === undefined ? '' : duration(microseconds / 1000)
+
     return [
       name,
       number(total('messages')),

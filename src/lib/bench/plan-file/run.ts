@@ -8,8 +8,8 @@ import type {BenchmarkResult} from '../result.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**
- * Runs stages one after the other. Stops after a stage with an incomplete job, but continues after failed or lost
- * messages.
+ * Runs stages one after the other. Stops after a stage with an incomplete job, but continues after
+ * failed or lost messages.
  *
  * @param notice reports each stage before it starts, and the rates afterwards
  */
@@ -17,7 +17,9 @@ export async function runStages(stages: PlanStage[], host: Host, notice: (text: 
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
   for (const [i, stage] of stages.entries()) {
-    notice(`Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`)
+    notice(
+      `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
+    )
     const outcomes = await runStage(stage, host)
     const found = outcomes.flatMap(({result}) => result ?? [])
     for (const {name, rate} of found) notice(`${name}: ${number(Math.round(rate.median))} msgs/sec`)
@@ -25,17 +27,22 @@ export async function runStages(stages: PlanStage[], host: Host, notice: (text: 
     failures.push(...outcomes.flatMap(({failure}) => failure ?? []))
     if (outcomes.some(({result}) => !result || result.incomplete)) break
   }
+
   return {results, failure: combine(host.signal.aborted ? [host.signal.reason] : failures, results)}
 }
 
 function combine(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
   const [first] = failures
   if (!first) return undefined
-  const {hint, exitCode} = failures.length === 1 ? first : {hint: undefined, exitCode: ExitCode.Partial}
+  const {hint, exitCode} =
+    failures.length === 1 ? first : {hint: undefined, exitCode: ExitCode.Partial}
   return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
 }
 
-/** The reason for stopping a job when the other jobs of its stage are done, or one of them has failed. */
+/**
+ * The reason for stopping a job when the other jobs of its stage are done, or one of them has
+ * failed.
+ */
 const STOPPED = new CliError('stopped with the other jobs of the stage')
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
@@ -48,11 +55,13 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
   const run = async (job: PlanJob, ready: () => void): Promise<Partial<BenchmarkOutcome>> => {
     const name = `${stage.name}: ${job.name}`
     const {repeat, warmup} = job.plan
+
     let runs = isEndless(job) ? 1 : repeat + (warmup ? 1 : 0)
     const leave = () => {
       if (runs >= 0) rendezvous.leave()
       runs = -1
     }
+
     const schedule = async (lead: number) => {
       ready()
       const start = await rendezvous.meet(lead)
@@ -60,10 +69,17 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
       if (--runs === 0) leave()
       return start
     }
+
     try {
-      const {result, failure} = await runBench({...job, payload: job.readPayload()}, {...host, signal}, schedule)
+      const {result, failure} = await runBench(
+        {...job, payload: job.readPayload()},
+        {...host, signal},
+        schedule,
+      )
+
       const isStopped = result.runs.at(-1)?.interrupted && !host.signal.aborted
       if (isStopped) return {result: {...(isEndless(job) ? completed(result) : result), name}}
+
       if (result.incomplete) stop.abort(STOPPED)
       return {result: {...result, name}, failure: failure && named(name, failure)}
     } catch (error) {
@@ -82,6 +98,7 @@ async function runStage(stage: PlanStage, host: Host): Promise<Partial<Benchmark
     if (signal.aborted) rendezvous.leave()
     else await new Promise<void>((ready) => outcomes.push(run(job, ready)))
   }
+
   return Promise.all(outcomes)
 }
 

@@ -24,7 +24,10 @@ const UNITS: [microseconds: number, unit: string][] = [
   [1e-3, 'ns'],
 ]
 
-/** Microseconds with three significant digits, the precision of latencies: `20.2µs`, `1.85ms`, `12.3s`. */
+/**
+ * Microseconds with three significant digits, the precision of latencies: `20.2µs`, `1.85ms`,
+ * `12.3s`.
+ */
 export function latency(microseconds: number): string {
   if (microseconds === 0) return '0s'
   const rounded = Number(microseconds.toPrecision(3))
@@ -35,7 +38,8 @@ export function latency(microseconds: number): string {
 }
 
 /** A latency on a scale, without zeros at the end: `10µs`. */
-export const tick = (microseconds: number): string => latency(microseconds).replace(/\.0+(?=\D)/, '')
+export const tick = (microseconds: number): string =>
+  latency(microseconds).replace(/\.0+(?=\D)/, '')
 
 export type FigureUnit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
 
@@ -104,7 +108,10 @@ export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName
     return totals.map(of).some((value) => value !== undefined && (value > 0 || over !== 'sum'))
   })
 
-/** The run with the median rate and its index; the slower of the two middle runs if their number is even. */
+/**
+ * The run with the median rate and its index; the slower of the two middle runs if their number is
+ * even.
+ */
 export function medianRun({runs}: BenchmarkResult): {run: Run; index: number} | undefined {
   const sorted = runs.map((run, index) => ({run, index})).sort((a, b) => a.run.rate - b.run.rate)
   return sorted[Math.floor((sorted.length - 1) / 2)]
@@ -117,7 +124,11 @@ const WRITERS: Record<FigureUnit, (value: number) => string> = {
   latency,
   seconds: (value) => String(Number(value.toPrecision(4))),
 }
-const SUFFIXES: {[unit in FigureUnit]?: string} = {rate: ' msgs/sec', byte_rate: '/sec', seconds: 's'}
+const SUFFIXES: {[unit in FigureUnit]?: string} = {
+  rate: ' msgs/sec',
+  byte_rate: '/sec',
+  seconds: 's',
+}
 
 /** A figure in a column. */
 export const formatCell = (name: FigureName, value: number | undefined): string =>
@@ -128,12 +139,17 @@ export const formatAmount = (name: FigureName, value: number | undefined): strin
   value === undefined ? '' : formatCell(name, value) + (SUFFIXES[figure(name).unit] ?? '')
 
 /**
- * Returns a function that reads a percentile (0 to 100) in microseconds. Extremes are exact, other values have three
- * digits.
+ * Returns a function that reads a percentile (0 to 100) in microseconds. Extremes are exact, other
+ * values have three digits.
  */
-export function createPercentileReader({histogram, min, max}: LatencyStats): (percentile: number) => number {
+export function createPercentileReader({
+  histogram,
+  min,
+  max,
+}: LatencyStats): (percentile: number) => number {
   const values = decodeHistogram(histogram)
-  return (percentile) => Math.min(max, Math.max(min, values.getValueAtPercentile(percentile) / 1000))
+  return (percentile) =>
+    Math.min(max, Math.max(min, values.getValueAtPercentile(percentile) / 1000))
 }
 
 /** A result in a report, and the result that it is compared with (`base`). */

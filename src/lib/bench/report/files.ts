@@ -15,13 +15,17 @@ type Report = {
   render(results: LabelledResult[], warnings?: string[]): string | undefined | Promise<string>
 }
 
-const resultsOf = (entries: LabelledResult[]): BenchmarkResult[] => entries.map(({result}) => result)
+const resultsOf = (entries: LabelledResult[]): BenchmarkResult[] =>
+  entries.map(({result}) => result)
 const MILLISECOND = 1e6
 
 const REPORTS = {
   csv: {title: 'metric data in csv file', render: (entries) => toCsv(resultsOf(entries))},
   hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(resultsOf(entries))},
-  histogram: {title: 'latency distribution in file', render: (entries) => toHgrm(resultsOf(entries), MILLISECOND)},
+  histogram: {
+    title: 'latency distribution in file',
+    render: (entries) => toHgrm(resultsOf(entries), MILLISECOND),
+  },
   html: {
     title: 'report in file',
     render: async (entries, warnings) => (await import('./html/page.ts')).toHtml(entries, warnings),
@@ -55,10 +59,18 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
     const path = paths[format]
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
   })
+
   for (const [i, {format, target, path}] of files.entries()) {
-    const other = files.slice(0, i).find((earlier) => earlier.target === target && isReplaced(target))
-    if (other) throw new UsageError(`--${other.format} and --${format} write to the same file: ${quote(path)}`)
+    const other = files
+      .slice(0, i)
+      .find((earlier) => earlier.target === target && isReplaced(target))
+    if (other) {
+      throw new UsageError(
+        `--${other.format} and --${format} write to the same file: ${quote(path)}`,
+      )
+    }
   }
+
   return {
     async write(results, json, warnings) {
       const saved: string[] = []
@@ -69,12 +81,17 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
           saved.push(`Not saved: ${path}, because no latencies were measured`)
           continue
         }
+
         const reportReplaced = watchReplacement(path, warn)
         try {
           replaceFile(path, text, MODE)
         } catch (error) {
-          throw new CliError(`--${format}: cannot write ${quote(path)}: ${(error as Error).message}`, {result: json})
+          throw new CliError(
+            `--${format}: cannot write ${quote(path)}: ${(error as Error).message}`,
+            {result: json},
+          )
         }
+
         reportReplaced()
         saved.push(`Saved ${title} ${path}`)
       }
@@ -87,6 +104,7 @@ export function openReports(paths: ReportPaths, warn: (text: string) => void): R
 function checkTarget(flag: string, path: string): string {
   const cannot = (why: string) => new UsageError(`${flag}: cannot write ${quote(path)}: ${why}`)
   if (path.includes('\0')) throw cannot('the name is invalid')
+
   const absolute = resolve(path)
   try {
     if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
@@ -99,15 +117,26 @@ function checkTarget(flag: string, path: string): string {
   } catch (error) {
     if (error instanceof UsageError) throw error
     const {code = '', message} = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') throw cannot(`folder ${quote(dirname(absolute))} does not exist`)
+    if (code === 'ENOENT' || code === 'ENOTDIR') {
+      throw cannot(`folder ${quote(dirname(absolute))} does not exist`)
+    }
     if (code === 'EACCES' || code === 'EPERM') throw cannot('permission denied')
     throw cannot(code === 'EROFS' ? 'the file system is read-only' : message)
   }
 }
 
-const isReplaced = (path: string): boolean => lstatSync(path, {throwIfNoEntry: false})?.isFile() ?? true
+const isReplaced = (path: string): boolean =>
+  lstatSync(path, {throwIfNoEntry: false})?.isFile() ?? true
 
-const COLUMNS = ['#RunID', 'ClientID', 'MsgCount', 'MsgBytes', 'MsgsPerSec', 'BytesPerSec', 'DurationSecs']
+const COLUMNS = [
+  '#RunID',
+  'ClientID',
+  'MsgCount',
+  'MsgBytes',
+  'MsgsPerSec',
+  'BytesPerSec',
+  'DurationSecs',
+]
 const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 'count'>} = {
   Min: 'min',
   Avg: 'mean',
@@ -121,12 +150,19 @@ const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 
 const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 
 /**
- * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1 and so on,
- * receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row `publishers` precedes it.
+ * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
+ * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
+ * `publishers` precedes it.
  */
 export function toCsv(results: BenchmarkResult[]): string {
-  const hasLatency = results.some(({runs}) => runs.some((run) => [run, ...run.clients].some(({latency}) => latency)))
-  const row = (id: string, client: string, {messages, bytes, rate, byte_rate, seconds, latency}: Totals) => [
+  const hasLatency = results.some(({runs}) =>
+    runs.some((run) => [run, ...run.clients].some(({latency}) => latency)),
+  )
+  const row = (
+    id: string,
+    client: string,
+    {messages, bytes, rate, byte_rate, seconds, latency}: Totals,
+  ) => [
     id,
     client,
     messages,
@@ -136,12 +172,18 @@ export function toCsv(results: BenchmarkResult[]): string {
     seconds.toFixed(6),
     ...(hasLatency ? Object.values(LATENCIES).map((name) => latency?.[name].toFixed(6) ?? '') : []),
   ]
+
   const rows = results.flatMap(({id, name, runs}) =>
     runs.flatMap((run, i) => {
-      const runId = [id, ...(name === undefined ? [] : [name]), ...(runs.length > 1 ? [i + 1] : [])].join('-')
+      const runId = [
+        id,
+        ...(name === undefined ? [] : [name]),
+        ...(runs.length > 1 ? [i + 1] : []),
+      ].join('-')
       return rowsOf(run).map(([client, totals]) => row(runId, client, totals))
     }),
   )
+
   const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
   return renderCsv([...COLUMNS, ...(hasLatency ? heads : [])], rows)
 }
@@ -152,7 +194,12 @@ function rowsOf(run: Run): [client: string, totals: Totals][] {
     const letter = SENDING.includes(client.role) ? 'P' : 'S'
     return [`${letter}${count[letter]++}`, client]
   })
-  return [...clients, ...(run.publishers ? [['publishers', run.publishers] as [string, Totals]] : []), ['total', run]]
+
+  return [
+    ...clients,
+    ...(run.publishers ? [['publishers', run.publishers] as [string, Totals]] : []),
+    ['total', run],
+  ]
 }
 
 /** Lines per halved distance to 100 %: the default of the HdrHistogram tools. */
@@ -161,7 +208,8 @@ const MICROSECOND = 1000
 
 /**
  * Renders the latencies of all runs in the percentile format of HdrHistogram
- * (`Value Percentile TotalCount 1/(1-Percentile)`). With several results, each has its name in a comment.
+ * (`Value Percentile TotalCount 1/(1-Percentile)`). With several results, each has its name in a
+ * comment.
  *
  * @param unit nanoseconds per unit of the values
  * @returns undefined if no latencies were measured

@@ -25,21 +25,26 @@ import {
 const MAX_ERRORS = 5
 
 /**
- * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With several runs, these are
- * of the run with the median rate, followed by a table of all runs.
+ * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With
+ * several runs, these are of the run with the median rate, followed by a table of all runs.
  */
 export function renderResult(result: BenchmarkResult): Text {
   const median = medianRun(result)
   if (!median) return '\nNo runs. Nothing to report.\n'
   if (result.receiver) return renderBetween(result)
+
   const {run, index} = median
   const parts: Text[] = [renderLines(result.plan, run)]
-  if (result.runs.length > 1) parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
+  if (result.runs.length > 1) {
+    parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
+  }
+
   for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [...(i === 0 ? targetRows(result.plan, run, totals) : []), ...faultRows(totals)]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
+
   if (run.latency) parts.push(join([renderDistribution(run.latency), ''], '\n'))
   if (result.runs.length > 1) parts.push(join([renderRuns(result), ''], '\n'))
   return join(parts, '\n')
@@ -59,9 +64,12 @@ function targetRows(plan: BenchmarkPlan, run: Run, {rate: achieved}: Totals): Ro
 
 function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
   const count = (value: number) => (value > 0 ? number(value) : undefined)
-  const messages = errors.slice(0, MAX_ERRORS).map(({message, count}) => `${number(count)} x ${message}`)
+  const messages = errors
+    .slice(0, MAX_ERRORS)
+    .map(({message, count}) => `${number(count)} x ${message}`)
   const more = errors.length - MAX_ERRORS
   if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
+
   return known([
     ['Lost', count(totals.lost)],
     ['Duplicates', count(totals.duplicates)],
@@ -75,9 +83,15 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
 function renderRuns(result: BenchmarkResult): Text {
   const {runs} = result
   const columns = selectColumns(runs, ['rate', 'p50', 'p99', 'p999', 'errors', 'lost'])
-  const rows = runs.map((run, i): Cell[] => [i + 1, ...columns.map((name) => formatCell(name, figure(name).of(run)))])
+  const rows = runs.map((run, i): Cell[] => [
+    i + 1,
+    ...columns.map((name) => formatCell(name, figure(name).of(run))),
+  ])
+
   const totals = columns.map((name) => {
-    const {min, median, max} = spread(runs.map(figure(name).of).filter((value) => value !== undefined))
+    const {min, median, max} = spread(
+      runs.map(figure(name).of).filter((value) => value !== undefined),
+    )
     return [min, median, max].map((value) => formatCell(name, value)).join('\n')
   })
   return renderTable('Runs', ['Run', ...columns.map((name) => figure(name).head)], rows, {
@@ -93,6 +107,7 @@ type Group = {title: string; role: ClientRole; totals: Totals; clients: ClientRe
 export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
   const {title, clients} = kinds[kind]
   if (!run.publishers) return [{title, role: clients.role, totals: run, clients: run.clients}]
+
   const group = (of: ClientRole, totals: Totals): Group => ({
     title: `Core NATS ${of}`,
     role: of,
@@ -103,29 +118,42 @@ export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
 }
 
 /**
- * Renders a run like the Go client: a line for each client, and their totals. In a terminal the lines have no
- * latencies, because a chart of them follows.
+ * Renders a run like the Go client: a line for each client, and their totals. In a terminal the
+ * lines have no latencies, because a chart of them follows.
  */
 export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
   perScreen(({terminal}) => {
-    const lines = listGroups(plan, run).flatMap((group, i) => [...(i === 0 ? [] : ['']), ...linesOf(group, terminal)])
+    const lines = listGroups(plan, run).flatMap((group, i) => [
+      ...(i === 0 ? [] : ['']),
+      ...linesOf(group, terminal),
+    ])
     return `\n${lines.join('\n')}\n`
   })
 
 function linesOf({title, totals, clients}: Group, isShort: boolean): string[] {
   const name = isShort ? title : `NATS ${title}`
-  const latencies = (latency: LatencyStats | undefined) => (latency && !isShort ? latenciesOf(latency) : '')
+  const latencies = (latency: LatencyStats | undefined) =>
+    latency && !isShort ? latenciesOf(latency) : ''
   if (clients.length <= 1) return [`${name} stats: ${rates(totals)}${latencies(totals.latency)}`]
+
   const lines = clients
     .slice(0, MAX_LINES)
-    .map((client, n) => `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${number(client.messages)} msgs)`)
+    .map(
+      (client, n) =>
+        `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${number(client.messages)} msgs)`,
+    )
+
   return [
     ...lines,
-    ...(clients.length > MAX_LINES ? [`  … and ${counted(clients.length - MAX_LINES, 'client')} more`] : []),
+    ...(clients.length > MAX_LINES
+      ? [`  … and ${counted(clients.length - MAX_LINES, 'client')} more`]
+      : []),
     '',
     ` ${name} aggregated stats: ${rates(totals)}`,
     ` message rates ${spreadOf(clients.map((client) => client.rate))} msgs`,
-    ...(totals.latency && !isShort ? [` latencies per operation ${allLatencies(totals.latency)}`] : []),
+    ...(totals.latency && !isShort
+      ? [` latencies per operation ${allLatencies(totals.latency)}`]
+      : []),
   ]
 }
 
@@ -148,7 +176,10 @@ const allLatencies = ({min, mean, max, stddev, p50, p90, p99, p999}: LatencyStat
 function spreadOf(values: number[]): string {
   const avg = sum(values) / values.length
   const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
-  return listed({min: smallest(values), avg, max: largest(values), stddev: Math.sqrt(variance)}, rate)
+  return listed(
+    {min: smallest(values), avg, max: largest(values), stddev: Math.sqrt(variance)},
+    rate,
+  )
 }
 
 /** The latency between two servers, like in the Go client. */
@@ -167,6 +198,7 @@ function renderBetween({plan, server, receiver = server, runs: [run]}: Benchmark
     ['Median Latency', latency && latencyText(latency.p50)],
     ['Maximum Latency', latency && latencyText(latency.max)],
   ]
+
   const record = renderRecord(`Latency from ${nameOf(server)} to ${nameOf(receiver)}`, [{rows}])
   return latency ? styled`${record}\n\n${renderDistribution(latency)}` : record
 }
@@ -186,7 +218,10 @@ export function renderDistribution(latency: LatencyStats): Span {
   const {of, count, min, mean, max, stddev} = latency
   const at = createPercentileReader(latency)
   const percentiles = PERCENTILES.filter(([, samples]) => count >= samples)
-  const values = [['min', min], ...percentiles.map(([p]) => [`P${p}`, at(p)]), ['max', max]] as [string, number][]
+  const values = [['min', min], ...percentiles.map(([p]) => [`P${p}`, at(p)]), ['max', max]] as [
+    string,
+    number,
+  ][]
   const bars = values.map(([name, value]): Bar => ({name, value, text: latencyText(value)}))
   const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${latencyText(mean)}, standard deviation ${latencyText(stddev)}`
   return styled`${title}\n\n${renderLogBars(bars, tick)}`

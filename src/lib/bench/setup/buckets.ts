@@ -34,9 +34,15 @@ async function setUpPutting(
   const {name, purge} = plan.bucket!
   const found = await ifFound(bucketInfo(api, kind, name))
   const different = Object.entries(COMPARED)
-    .filter(([field]) => found && config[field] !== undefined && config[field] !== found.config[field])
+    .filter(
+      ([field]) => found && config[field] !== undefined && config[field] !== found.config[field],
+    )
     .map(([field, title]) => `${title} ${found!.config[field]}`)
-  if (different.length > 0) warn(`Using the existing bucket ${name} unchanged: ${different.join(', ')}`)
+
+  if (different.length > 0) {
+    warn(`Using the existing bucket ${name} unchanged: ${different.join(', ')}`)
+  }
+
   const info = found ?? (await createBucket(api, kind, config, announcement))
   if (purge) await purgeStream(api, info.config.name, {}, announcement)
   return {facts: factsOf(info, 0), stream: info.config}
@@ -61,8 +67,13 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
   allow_direct: true,
 })
 
-/** @param values number of keys or objects from `0` up to the first missing name, if a run needs it */
-const factsOf = ({config}: StreamInfo, values: number) => ({direct: config.allow_direct === true, values})
+/**
+ * @param values number of keys or objects from `0` up to the first missing name, if a run needs it
+ */
+const factsOf = ({config}: StreamInfo, values: number) => ({
+  direct: config.allow_direct === true,
+  values,
+})
 
 /** @throws NotFoundError */
 export const setUpGettingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
@@ -76,7 +87,12 @@ export const setUpGettingObjects = (context: SetupContext): Promise<WorkloadSetu
   return setUpGetting(context, OBJECT, metaSubjects(name), (object) => metaSubject(name, object))
 }
 
-/** Finds the bucket. @param all wildcard subject of all names @param subjectOf returns the subject of one name */
+/**
+ * Finds the bucket.
+ *
+ * @param all wildcard subject of all names
+ * @param subjectOf returns the subject of one name
+ */
 async function setUpGetting(
   {plan, api}: SetupContext,
   kind: BucketKind,
@@ -86,9 +102,14 @@ async function setUpGetting(
   const info = await bucketInfo(api, kind, plan.bucket!.name)
   const stream = info.config
   if (plan.messages !== undefined && !plan.warmup) return {facts: factsOf(info, 0), stream}
+
   const present = new Set<string>()
-  for await (const subjects of subjectPages(api, stream.name, all)) for (const subject of subjects) present.add(subject)
-  // Clients that put without a number of messages take turns with the names, so the last names can have gaps.
+  for await (const subjects of subjectPages(api, stream.name, all)) {
+    for (const subject of subjects) present.add(subject)
+  }
+
+  // Clients that put without a number of messages take turns with the names, so the last names can
+  // have gaps.
   let values = 0
   while (present.has(subjectOf(String(values)))) values++
   return {facts: factsOf(info, values), stream}

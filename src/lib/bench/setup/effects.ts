@@ -36,25 +36,39 @@ export async function forecastPublishing(
   const size = plan.size + headers + (plan.stream ? OWN_HEADER_BYTES : 0)
   const publication = {subject, messages: countMessages(plan), size}
   const effects = await estimatePublication(await readRoutes(api, names), [publication])
-  return effects.filter(({stream}) => !isOwnStream(stream.config)).map(({stream, loss}) => describe(stream, loss))
+  return effects
+    .filter(({stream}) => !isOwnStream(stream.config))
+    .map(({stream, loss}) => describe(stream, loss))
 }
 
-export async function forecastPutting(api: JetStreamApi, plan: BenchmarkPlan, info: StreamInfo): Promise<Forecast> {
+export async function forecastPutting(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  info: StreamInfo,
+): Promise<Forecast> {
   return describe(info, await estimateOverwritten(api, plan, info))
 }
 
 /** Benchmarks name their keys and objects `0`, `1` and so on. */
-async function estimateOverwritten(api: JetStreamApi, plan: BenchmarkPlan, info: StreamInfo): Promise<Loss> {
+async function estimateOverwritten(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  info: StreamInfo,
+): Promise<Loss> {
   const {config, state} = info
   const {name: bucket, randomize} = plan.bucket!
-  if (config.discard !== 'new' && Number(config.max_bytes) > 0) return atMost(state.messages, 'older messages')
+  if (config.discard !== 'new' && Number(config.max_bytes) > 0) {
+    return atMost(state.messages, 'older messages')
+  }
 
   const count = randomize || (plan.warmup ? Infinity : (plan.messages ?? Infinity))
   const isUsed = (name: string) => /^(0|[1-9]\d*)$/.test(name) && Number(name) < count
   const lastToken = (subject: string) => subject.slice(subject.lastIndexOf('.') + 1)
   if (config.name.startsWith(OBJECT.prefix)) {
     const objects = await streamSubjects(api, config.name, metaSubjects(bucket))
-    const {length} = objects.filter(({name}) => isUsed(Buffer.from(lastToken(name), 'base64url').toString()))
+    const {length} = objects.filter(({name}) =>
+      isUsed(Buffer.from(lastToken(name), 'base64url').toString()),
+    )
     return length > 0
       ? atMost(state.messages, `the messages of ${counted(length, 'object')} that it replaces`)
       : NO_LOSS
@@ -75,17 +89,23 @@ export async function forecastConsuming(
   const {config, state} = info
   const existing = await ifFound(consumerInfo(api, config.name, name))
   const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
+
   if (existing && name !== OWN_CONSUMER) {
-    const loss = config.retention === 'limits' ? NO_LOSS : atMost(consumed, 'the messages that it consumes')
+    const loss =
+      config.retention === 'limits' ? NO_LOSS : atMost(consumed, 'the messages that it consumes')
     const forecast = describe(info, {...loss, positions: 1})
     const skipped = `the clients of consumer ${name} do not get the messages that the benchmark consumes`
     return {...forecast, descriptions: [...describe(info, loss).descriptions, skipped]}
   }
 
   // A consumer that an earlier benchmark left is deleted.
-  if (existing && config.retention === 'interest')
+  if (existing && config.retention === 'interest') {
     return describe(info, atMost(state.messages, 'messages without interest'))
+  }
+
   const isQueue = config.retention === 'workqueue'
-  const loss = isQueue ? atMost(consumed, 'the messages that it consumes') : await estimateTemporaryConsumer(api, info)
+  const loss = isQueue
+    ? atMost(consumed, 'the messages that it consumes')
+    : await estimateTemporaryConsumer(api, info)
   return describe(info, loss)
 }

@@ -11,8 +11,8 @@ import {findStoringStreams, ifFound, isOwnStream} from './publish.ts'
 const loadEffects = () => import('./effects.ts')
 
 /**
- * Finds out what benchmarks purge, push out, consume or overwrite. What earlier benchmarks have stored needs no
- * confirmation.
+ * Finds out what benchmarks purge, push out, consume or overwrite. What earlier benchmarks have
+ * stored needs no confirmation.
  *
  * @returns also what is purged without one: `5 messages from stream benchstream`
  */
@@ -37,11 +37,16 @@ export async function forecastBenchmarks(api: JetStreamApi, plans: BenchmarkPlan
       ...distinct(forecasts).filter((forecast) => !isPurged(forecast)),
     ],
   }
+
   if (foreign.length > 0) {
     plan.asks = 'always'
     plan.question = `Purge ${foreign.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
   }
-  return {plan, ownPurges: own.map(([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`)}
+
+  return {
+    plan,
+    ownPurges: own.map(([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`),
+  }
 }
 
 function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | undefined {
@@ -62,19 +67,27 @@ const describePurge = ({config: {name}, state}: StreamInfo): Forecast =>
   toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, exactly(state.messages))
 
 /** @param info the stream or bucket of the plan, if it exists */
-async function forecastWork(api: JetStreamApi, plan: BenchmarkPlan, info: StreamInfo | undefined): Promise<Forecast[]> {
+async function forecastWork(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  info: StreamInfo | undefined,
+): Promise<Forecast[]> {
   const {role} = kinds[plan.kind].clients
   if (role === 'publisher' || role === 'requester') {
     const subject = findPublishedSubjects(plan)
     const names = await findStoringStreams(api, subject)
-    return names.length > 0 ? (await loadEffects()).forecastPublishing(api, plan, subject, names) : []
+    return names.length > 0
+      ? (await loadEffects()).forecastPublishing(api, plan, subject, names)
+      : []
   }
 
   if (!info || isOwnStream(info.config) || info.state.messages === 0) return []
   if (role === 'putter') return [await (await loadEffects()).forecastPutting(api, plan, info)]
   // Without the name of a consumer, the benchmark reads as `stream cat` does.
   const consumer = plan.consumer?.name
-  return consumer === undefined ? [] : [await (await loadEffects()).forecastConsuming(api, plan, info, consumer)]
+  return consumer === undefined
+    ? []
+    : [await (await loadEffects()).forecastConsuming(api, plan, info, consumer)]
 }
 
 function findPublishedSubjects({subject, subjects, way}: BenchmarkPlan): string {

@@ -1,7 +1,11 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '../../base/errors.ts'
 import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
-import {type ConsumerConfig, type ConsumerInfo, consumerInfoIfPermitted} from '../../jetstream/consumers.ts'
+import {
+  type ConsumerConfig,
+  type ConsumerInfo,
+  consumerInfoIfPermitted,
+} from '../../jetstream/consumers.ts'
 import {deleteConsumer, sendConsumer} from '../../jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
@@ -24,17 +28,27 @@ const OWNER = 'nats-bench-inbox'
 const MAX_OWNER_WAIT_MS = 500
 
 /**
- * Creates the durable consumer that all clients share. It is created again for each run, and deleted at the end. If
- * another benchmark uses `nats-bench`, the consumer is called `nats-bench-2`, and so on.
+ * Creates the durable consumer that all clients share. It is created again for each run, and
+ * deleted at the end. If another benchmark uses `nats-bench`, the consumer is called
+ * `nats-bench-2`, and so on.
  */
-export async function setUpOwnConsumer(context: SetupContext, stream: string): Promise<WorkloadSetup> {
+export async function setUpOwnConsumer(
+  context: SetupContext,
+  stream: string,
+): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
-  const subscription = connection.subscribe(inbox, {callback: (error, request) => void (!error && request.respond())})
+  const subscription = connection.subscribe(inbox, {
+    callback: (error, request) => void (!error && request.respond()),
+  })
   const config = {...configOf(plan), metadata: {[OWNER]: inbox}}
+
   const name = await createUnused(context, stream, config)
-  if (name !== OWN_CONSUMER) warn(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
+  if (name !== OWN_CONSUMER) {
+    warn(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
+  }
+
   // The first run reads with the consumer that was just created.
   let isNew = true
   return {
@@ -54,12 +68,17 @@ export async function setUpOwnConsumer(context: SetupContext, stream: string): P
 }
 
 /** Creates the consumer with the first name that no other benchmark uses, and returns this name. */
-async function createUnused(context: SetupContext, stream: string, config: ConsumerConfig): Promise<string> {
+async function createUnused(
+  context: SetupContext,
+  stream: string,
+  config: ConsumerConfig,
+): Promise<string> {
   const {api} = context
   for (let number = 1; ; number++) {
     const name = number === 1 ? OWN_CONSUMER : `${OWN_CONSUMER}-${number}`
     const found = await ifFound(consumerInfoIfPermitted(api, stream, name))
     if (found && (await isInUse(api, found))) continue
+
     // A benchmark that was killed left it behind.
     if (found) await remove(context, stream, name)
     try {
@@ -72,12 +91,17 @@ async function createUnused(context: SetupContext, stream: string, config: Consu
   }
 }
 
-async function isInUse({connection}: JetStreamApi, {config, num_waiting}: ConsumerInfo): Promise<boolean> {
+async function isInUse(
+  {connection}: JetStreamApi,
+  {config, num_waiting}: ConsumerInfo,
+): Promise<boolean> {
   if (num_waiting) return true
+
   const inbox = config.metadata?.[OWNER]
   if (!inbox) return false
   // Others can write any subject there.
   if (!inbox.startsWith(`${inboxPrefix(connection)}.`)) return true
+
   try {
     await connection.request(inbox, '', {timeout: MAX_OWNER_WAIT_MS})
     return true

@@ -4,14 +4,27 @@ import type {Integer} from '../../base/integers.ts'
 import {isNotFound, JetStreamApi} from '../../jetstream/api.ts'
 import {purgeStream} from '../../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../jetstream/make-stream.ts'
-import {checkVersion, jetstreamVersion, newerThan, type Requirement} from '../../jetstream/requirements.ts'
-import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
+import {
+  checkVersion,
+  jetstreamVersion,
+  newerThan,
+  type Requirement,
+} from '../../jetstream/requirements.ts'
+import {
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../jetstream/streams.ts'
 import {matcher} from '../../message/subject.ts'
 import type {BenchmarkSettings} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 
-/** These descriptions and names mark streams that benchmarks created, which are purged without confirmation. */
+/**
+ * These descriptions and names mark streams that benchmarks created, which are purged without
+ * confirmation.
+ */
 const STREAM_DESCRIPTION = 'nats bench stream'
 export const BUCKET_DESCRIPTION = 'nats bench bucket'
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
@@ -41,9 +54,13 @@ const BATCHES = {
  * Finds, creates (--create) or purges (--purge) the stream to publish to.
  *
  * @param batch the kind of batches that the stream has to allow
- * @throws NotFoundError; CliError if the stream does not accept the subject or this way of publishing
+ * @throws NotFoundError; CliError if the stream does not accept the subject or this way of
+ *   publishing
  */
-export async function setUpStream(context: SetupContext, batch?: keyof typeof BATCHES): Promise<WorkloadSetup> {
+export async function setUpStream(
+  context: SetupContext,
+  batch?: keyof typeof BATCHES,
+): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
   const {persistAsync, purge} = plan.stream!
   const batches = batch && BATCHES[batch]
@@ -52,11 +69,14 @@ export async function setUpStream(context: SetupContext, batch?: keyof typeof BA
     ...(batches ? [batches.needs] : []),
     ...(persistAsync ? [{what: '--persistasync', version: '2.12.0'}] : []),
   ])
+
   const {config} = await findOrCreate(context, version)
-  if (batches && !config[batches.field])
+  if (batches && !config[batches.field]) {
     throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
       hint: `nats stream edit ${config.name} ${batches.flag} allows them`,
     })
+  }
+
   if (purge) await purgeStream(api, config.name, {}, announcement)
   return {facts: {}, stream: config}
 }
@@ -66,7 +86,11 @@ async function findOrCreate(context: SetupContext, version: string): Promise<Str
   const {name, create, persistAsync} = plan.stream!
   const found = await ifFound(streamInfo(api, name))
   const isAsync = persistAsync || found?.config.persist_mode === 'async'
-  if (found) return create ? adapt(found, newConfig(plan, version, isAsync), context) : checkAccepts(found, plan, api)
+  if (found) {
+    return create
+      ? adapt(found, newConfig(plan, version, isAsync), context)
+      : checkAccepts(found, plan, api)
+  }
   if (create) return createStream(api, newConfig(plan, version, isAsync), announcement)
   throw new NotFoundError(
     `stream ${name} does not exist`,
@@ -74,7 +98,10 @@ async function findOrCreate(context: SetupContext, version: string): Promise<Str
   )
 }
 
-/** The configuration as in the Go client. It allows all ways of publishing, to compare them on the same stream. */
+/**
+ * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
+ * same stream.
+ */
 function newConfig(plan: BenchmarkSettings, version: string, isAsync: boolean): StreamConfig {
   const {name, storage, replicas, maxBytes, dedupWindow} = plan.stream!
   const supports = (feature: Requirement) => newerThan(version, [feature]).length === 0
@@ -106,7 +133,7 @@ async function adapt(
   const before = found.config
   const {storage, num_replicas: replicas, name, subjects = []} = before
   const isOwn = isOwnStream(before)
-  if (storage !== wanted.storage || (!isOwn && replicas !== wanted.num_replicas))
+  if (storage !== wanted.storage || (!isOwn && replicas !== wanted.num_replicas)) {
     throw new CliError(
       `stream ${name} already exists with storage ${storage} and ${replicas} replicas, not ${wanted.storage} and ${wanted.num_replicas}`,
       {
@@ -114,15 +141,23 @@ async function adapt(
         hint: `omit --create to use it unchanged, or create another one with --stream NAME`,
       },
     )
+  }
   if (!isOwn) return checkAccepts(found, plan, api)
+
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects!]
   return updateStream(api, before, {...before, ...wanted, subjects: all}, announcement)
 }
 
-async function checkAccepts(found: StreamInfo, plan: BenchmarkSettings, api: JetStreamApi): Promise<StreamInfo> {
+async function checkAccepts(
+  found: StreamInfo,
+  plan: BenchmarkSettings,
+  api: JetStreamApi,
+): Promise<StreamInfo> {
   const {subjects = [], name, mirror} = found.config
-  if (mirror) throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
-  if (!accepts(found.config, plan) && !(await isReached(name, plan, api)))
+  if (mirror) {
+    throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
+  }
+  if (!accepts(found.config, plan) && !(await isReached(name, plan, api))) {
     throw new CliError(
       `stream ${name} does not store ${sampleOf(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
       {
@@ -130,6 +165,8 @@ async function checkAccepts(found: StreamInfo, plan: BenchmarkSettings, api: Jet
         hint: 'publish to one of them, or create another stream with --create --stream NAME',
       },
     )
+  }
+
   return found
 }
 
@@ -137,8 +174,8 @@ async function checkAccepts(found: StreamInfo, plan: BenchmarkSettings, api: Jet
 const WRONG_STREAM_ERROR = 10060
 
 /**
- * Asks the server whether the messages reach a stream: account mappings, imports and transforms can change subjects.
- * The request expects an impossible sequence, so it is not stored.
+ * Asks the server whether the messages reach a stream: account mappings, imports and transforms can
+ * change subjects. The request expects an impossible sequence, so it is not stored.
  */
 async function isReached(
   stream: string,
@@ -148,17 +185,21 @@ async function isReached(
   const conditions = headers()
   conditions.set('Nats-Expected-Stream', stream)
   conditions.set('Nats-Expected-Last-Sequence', String(Number.MAX_SAFE_INTEGER))
+
   try {
     const answer = await connection.request(sampleOf(plan), '', {headers: conditions, timeout})
     const {error} = answer.json<{error?: {err_code?: number}}>()
     return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
   } catch (error) {
-    if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) return false
+    if (error instanceof SyntaxError || describeError(error).exitCode === ExitCode.NoResponders) {
+      return false
+    }
     throw error
   }
 }
 
-const accepts = ({subjects = []}: StreamConfig, plan: BenchmarkSettings): boolean => matcher(subjects)(sampleOf(plan))
+const accepts = ({subjects = []}: StreamConfig, plan: BenchmarkSettings): boolean =>
+  matcher(subjects)(sampleOf(plan))
 
 const sampleOf = ({subject, subjects}: BenchmarkSettings): string =>
   subjects === undefined ? subject! : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
@@ -168,16 +209,28 @@ const MAX_WAIT_MS = 500
 
 /** The streams that store a subject, as far as the user may know and JetStream responds. */
 export async function findStoringStreams(api: JetStreamApi, subject: string): Promise<string[]> {
-  const brief = new JetStreamApi(api.connection, {prefix: api.prefix, timeout: Math.min(MAX_WAIT_MS, api.timeout)})
+  const brief = new JetStreamApi(api.connection, {
+    prefix: api.prefix,
+    timeout: Math.min(MAX_WAIT_MS, api.timeout),
+  })
   return streamNames(brief, subject).catch(() => [])
 }
 
-/** Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the stream. */
+/**
+ * Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the
+ * stream.
+ */
 export async function warnIfStored({plan, api, warn}: SetupContext): Promise<WorkloadSetup> {
   const {jetstream} = api.connection.info as {jetstream?: boolean}
   if (!jetstream || plan.way === 'request') return {facts: {}}
-  const subject = plan.subjects === undefined && plan.way === undefined ? plan.subject! : `${plan.subject}.>`
+
+  const subject =
+    plan.subjects === undefined && plan.way === undefined ? plan.subject! : `${plan.subject}.>`
   const names = await findStoringStreams(api, subject)
-  if (names.length > 0) warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
+
+  if (names.length > 0) {
+    warn(`Stream ${names.join(', ')} stores messages on ${subject}, which affects the result`)
+  }
+
   return {facts: {}}
 }

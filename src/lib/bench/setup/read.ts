@@ -10,15 +10,21 @@ import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {setUpOwnConsumer} from './own-consumer.ts'
 import {ifFound} from './publish.ts'
 
-/** Finds the stream, and purges it with --purge. @throws NotFoundError */
+/**
+ * Finds the stream, and purges it with --purge.
+ *
+ * @throws NotFoundError
+ */
 async function findStream({plan, api, announcement}: SetupContext): Promise<StreamInfo> {
   const {name, purge} = plan.stream!
   const found = await ifFound(streamInfo(api, name))
-  if (!found)
+  if (!found) {
     throw new NotFoundError(
       `stream ${name} does not exist`,
       `select another one with --stream, or create and fill it: nats bench js pub async SUBJECT --create --stream ${name}`,
     )
+  }
+
   if (purge) await purgeStream(api, name, {}, announcement)
   return found
 }
@@ -28,8 +34,11 @@ export async function setUpReading(context: SetupContext): Promise<WorkloadSetup
   const {config} = await findStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
-    context.warn(`Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`)
+    context.warn(
+      `Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`,
+    )
   }
+
   return {facts: {retention}, stream: config}
 }
 
@@ -37,7 +46,12 @@ export async function setUpReading(context: SetupContext): Promise<WorkloadSetup
 export async function setUpGetting(context: SetupContext): Promise<WorkloadSetup> {
   const info = await findStream(context)
   const facts = factsOf(info)
-  return {facts, stream: info.config, available: facts.messages, where: `in stream ${info.config.name}`}
+  return {
+    facts,
+    stream: info.config,
+    available: facts.messages,
+    where: `in stream ${info.config.name}`,
+  }
 }
 
 export type GetFacts = {
@@ -52,60 +66,98 @@ export type GetFacts = {
 }
 
 function factsOf({config, state}: StreamInfo): GetFacts {
-  const [first, last, messages] = [Number(state.first_seq), Number(state.last_seq), Number(state.messages)]
-  return {first, last, messages, direct: config.allow_direct === true, gaps: last - first + 1 !== messages}
+  const first = Number(state.first_seq)
+  const last = Number(state.last_seq)
+  const messages = Number(state.messages)
+  return {
+    first,
+    last,
+    messages,
+    direct: config.allow_direct === true,
+    gaps: last - first + 1 !== messages,
+  }
 }
 
-/** `js get batch`. @throws CliError if the server is too old, or the stream does not allow direct gets */
+/**
+ * `js get batch`.
+ *
+ * @throws CliError if the server is too old, or the stream does not allow direct gets
+ */
 export async function setUpBatchGetting(context: SetupContext): Promise<WorkloadSetup> {
   const {plan, api} = context
   await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
   const info = await findStream(context)
   const {name} = info.config
   const facts = factsOf(info)
-  if (!facts.direct)
+  if (!facts.direct) {
     throw new CliError(`stream ${name} does not allow direct gets`, {
       hint: `nats stream edit ${name} --allow-direct allows them`,
     })
+  }
+
   const [filter = '>'] = plan.consumer?.filter ?? []
   if (filter !== '>') {
     // The first message on the subject reports how many follow.
-    const answer = await api.ask(`DIRECT.GET.${name}`, {seq: facts.first, next_by_subj: filter, batch: 1})
-    const first = readDirectMessage({headers: Buffer.from(headerBlock(answer) ?? []), body: Buffer.alloc(0)})
+    const answer = await api.ask(`DIRECT.GET.${name}`, {
+      seq: facts.first,
+      next_by_subj: filter,
+      batch: 1,
+    })
+
+    const first = readDirectMessage({
+      headers: Buffer.from(headerBlock(answer) ?? []),
+      body: Buffer.alloc(0),
+    })
     facts.messages = first ? 1 + first.delivered.pending : 0
     if (first) facts.first = Number(first.delivered.sequence)
   }
-  return {facts, stream: info.config, available: facts.messages, where: `on ${filter} in stream ${name}`}
+
+  return {
+    facts,
+    stream: info.config,
+    available: facts.messages,
+    where: `on ${filter} in stream ${name}`,
+  }
 }
 
 /**
- * `js consume` and `js fetch`: prepares the durable consumer that all clients share. Only the default one is created;
- * any other consumer must exist.
+ * `js consume` and `js fetch`: prepares the durable consumer that all clients share. Only the
+ * default one is created; any other consumer must exist.
  *
  * @throws NotFoundError; CliError for a push consumer
  */
 export async function setUpConsumer(context: SetupContext): Promise<WorkloadSetup> {
   const {config: stream} = await findStream(context)
-  if (context.plan.consumer!.name === OWN_CONSUMER) return {...(await setUpOwnConsumer(context, stream.name)), stream}
+  if (context.plan.consumer!.name === OWN_CONSUMER) {
+    return {...(await setUpOwnConsumer(context, stream.name)), stream}
+  }
   return {facts: {consumer: await findConsumer(context)}, stream}
 }
 
 async function findConsumer({plan, api, warn}: SetupContext): Promise<ConsumerConfig> {
-  const [stream, name, acks] = [plan.stream!.name, plan.consumer!.name!, plan.consumer!.acks]
+  const stream = plan.stream!.name
+  const name = plan.consumer!.name!
+  const acks = plan.consumer!.acks
   const found = await ifFound(consumerInfo(api, stream, name))
-  if (!found)
+  if (!found) {
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,
       `omit --consumer to create one automatically, or run: nats consumer add ${stream} ${name} --pull`,
     )
+  }
+
   const {config} = found
-  if (isPush(config))
+  if (isPush(config)) {
     throw new CliError(
       `consumer ${name} is a push consumer (it delivers to ${config.deliver_subject}); a pull consumer is needed`,
     )
-  if (config.ack_policy !== acks)
+  }
+
+  if (config.ack_policy !== acks) {
     warn(
       `Consumer ${name} has ack policy ${config.ack_policy}, not ${acks} (--acks); unacknowledged messages are redelivered`,
     )
+  }
+
   return {...config, name}
 }

@@ -20,15 +20,21 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 /**
  * Selects the key or object for each message: `0`, `1` and so on.
  *
- * @param values their number; a run without a number of messages starts again at `0` after the last one
+ * @param values their number; a run without a number of messages starts again at `0` after the last
+ *   one
  */
-function keysOf({plan, client, member}: WorkloadOptions, values = Infinity): (index: number) => number {
+function keysOf(
+  {plan, client, member}: WorkloadOptions,
+  values = Infinity,
+): (index: number) => number {
   const {randomize} = plan.bucket!
   if (randomize) return (index) => randomBelow(randomize, index)
   return (index) => {
     const {first, count} = client.run!.share
     // Without a number of messages the clients take turns.
-    return count < Infinity ? index : ((index - first) * plan.clients + member.client) % Math.max(1, values)
+    return count < Infinity
+      ? index
+      : ((index - first) * plan.clients + member.client) % Math.max(1, values)
   }
 }
 
@@ -39,25 +45,35 @@ type KeyMessages = {
   judge: Dialogue['judge']
 }
 
-/** Sends messages for keys, one at a time. Messages with keys of the same length are framed once. */
-function forKeys({plan, client}: WorkloadOptions, keyOf: (index: number) => number, messages: KeyMessages): Workload {
+/**
+ * Sends messages for keys, one at a time. Messages with keys of the same length are framed once.
+ */
+function forKeys(
+  {plan, client}: WorkloadOptions,
+  keyOf: (index: number) => number,
+  messages: KeyMessages,
+): Workload {
   const {create, isInBody, judge} = messages
   const exchange = new Exchange(client, plan, {window: 1})
   const makers = new Map<number, Dialogue['make']>()
+
   const newMaker = (digits: number) => {
     const message = create('0'.repeat(digits))
     const vary = ({body, subjectEnd}: Layout) => {
       const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
-      return (block: Buffer, at: number, index: number) => writeDigits(block, at + end, digits, keyOf(index))
+      return (block: Buffer, at: number, index: number) =>
+        writeDigits(block, at + end, digits, keyOf(index))
     }
     return exchange.frame({message, vary: [vary]}).make
   }
+
   const make: Dialogue['make'] = (index, count) => {
     const digits = String(keyOf(index)).length
     const maker = makers.get(digits) ?? newMaker(digits)
     makers.set(digits, maker)
     return maker(index, count)
   }
+
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
 }
 
@@ -65,6 +81,7 @@ export function putKeys(options: WorkloadOptions): Workload {
   const {plan, client} = options
   const body = getBody(options)
   const {isForeign, prefix} = client.api
+
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
   const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket!.name}.`
   return forKeys(options, keysOf(options), {
@@ -79,20 +96,30 @@ export function getKeys(options: WorkloadOptions): Workload {
   const {prefix} = client.api
   const {direct, values} = facts
   const {name} = plan.bucket!
+
   return forKeys(options, keysOf(options, values), {
     isInBody: !direct,
     create(key) {
       const subject = `$KV.${name}.${key}`
       return direct
         ? {subject: `${prefix}.DIRECT.GET.KV_${name}.${subject}`, data: Buffer.alloc(0)}
-        : {subject: `${prefix}.STREAM.MSG.GET.KV_${name}`, data: Buffer.from(`{"last_by_subj":"${subject}"}`)}
+        : {
+            subject: `${prefix}.STREAM.MSG.GET.KV_${name}`,
+            data: Buffer.from(`{"last_by_subj":"${subject}"}`),
+          }
     },
     judge(frame) {
       if (isNoResponders(frame)) return 'again'
+
       const got = direct ? readDirect(frame) : readStored(frame)
       if ('bytes' in got) return isDeleted(frame, got) ? new Error('key is deleted') : got.bytes
+
       const {status, description} = got
-      return new Error(status === 404 ? 'key not found' : `the bucket returned an error: ${description} (${status})`)
+      return new Error(
+        status === 404
+          ? 'key not found'
+          : `the bucket returned an error: ${description} (${status})`,
+      )
     },
   })
 }
@@ -110,7 +137,9 @@ export function putObjects(options: WorkloadOptions): Workload {
   const {size, bucket} = plan
   const {name: bucketName, chunkSize} = bucket!
   const source = zeros(size)
-  // The command has announced the objects of others that are replaced. Threads and agents only get the plan.
+
+  // The command has announced the objects of others that are replaced. Threads and agents only get
+  // the plan.
   const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
   return forObjects(options, keysOf(options), async ({signal, tally}, name) => {
     const before = await findStored(client.api, bucketName, name)
@@ -145,7 +174,11 @@ export function getObjects(options: WorkloadOptions): Workload {
   })
 }
 
-/** Transfers objects, one at a time. @param transfer returns the size of the object */
+/**
+ * Transfers objects, one at a time.
+ *
+ * @param transfer returns the size of the object
+ */
 function forObjects(
   {client}: WorkloadOptions,
   keyOf: (index: number) => number,
@@ -176,7 +209,8 @@ function forObjects(
           tally.did(1, bytes)
         } catch (error) {
           if (run.isOver) break
-          const isMissing = error instanceof NotFoundError && error.message.startsWith('object not found')
+          const isMissing =
+            error instanceof NotFoundError && error.message.startsWith('object not found')
           tally.failed(1, isMissing ? new Error('object not found') : error)
         }
       }

@@ -52,8 +52,9 @@ export const fetchMessages = (options: WorkloadOptions): Workload => new Puller(
 /**
  * Takes messages from a durable consumer that all clients share.
  *
- * A client takes the messages that it requests from the pool, and gives back those that do not arrive. So the clients
- * together receive the planned number, even if the server distributes them unevenly.
+ * A client takes the messages that it requests from the pool, and gives back those that do not
+ * arrive. So the clients together receive the planned number, even if the server distributes them
+ * unevenly.
  */
 class Puller implements Workload, Receiver<void> {
   private readonly options: WorkloadOptions
@@ -86,12 +87,15 @@ class Puller implements Workload, Receiver<void> {
     this.fetches = fetches
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
+
     this.acks = new Acks(client, {
       coversAll: acks === 'all',
       confirmsEach: doubleAck,
       onConfirmed: (messages, bytes) => doubleAck && client.run?.tally.did(messages, bytes),
     })
-    this.delayed = plan.sleep ? new DelayedQueue(plan.sleep, (message) => this.handleDelayed(message)) : undefined
+    this.delayed = plan.sleep
+      ? new DelayedQueue(plan.sleep, (message) => this.handleDelayed(message))
+      : undefined
   }
 
   async work(run: ClientRun): Promise<void> {
@@ -115,13 +119,16 @@ class Puller implements Workload, Receiver<void> {
     const {client, plan, pool} = options
     const {run} = client
     if (!run || run.isOver || !client.isConnected || clock() < this.waitUntil) return
+
     const held = inbox.expected + (delayed?.items.length ?? 0)
     if (held > (this.fetches ? 0 : batch / 2)) return
+
     const wanted = pool.take(batch - held, plan.clients)
     if (wanted === 0) {
       if (held === 0) run.completed.resolve()
       return
     }
+
     this.fetchStart = clock()
     this.fetched = 0
     pool.giveBack(wanted - inbox.ask(wanted))
@@ -130,15 +137,18 @@ class Puller implements Workload, Receiver<void> {
   message(frame: Frame): void {
     const {delivery, delayed, inbox} = this
     const {run} = this.options.client
+
     const isCurrent = run !== undefined && inbox.has(frame)
     if (!delivery.read(frame)) {
       if (isCurrent) this.handleStatus(readStatus(frame, inbox.batch))
       return
     }
+
     if (!isCurrent) {
       this.reject(frame.reply)
       return
     }
+
     this.hasResponse = true
     this.fetched++
     inbox.tookMessage(frame)
@@ -146,20 +156,39 @@ class Puller implements Workload, Receiver<void> {
     const sequence = Number(delivery.sequence)
     const bytes = frame.end - frame.headersStart
     if (delivery.deliveries > 1 && this.isDuplicate(run, sequence)) return
-    if (!delayed) this.handle(chunk, replyStart, replyEnd, sequence, bytes)
-    else delayed.add({reply: Buffer.from(chunk.subarray(replyStart, replyEnd)), sequence, bytes}, run.signal)
+
+    if (!delayed) {
+      this.handle(chunk, replyStart, replyEnd, sequence, bytes)
+    } else {
+      delayed.add(
+        {reply: Buffer.from(chunk.subarray(replyStart, replyEnd)), sequence, bytes},
+        run.signal,
+      )
+    }
   }
 
   /** Whether this client already has a redelivered message. Then another message is needed. */
   private isDuplicate({tally}: ClientRun, sequence: number): boolean {
     tally.redelivered++
-    if (!this.acks.has(sequence) && !this.delayed?.items.some((message) => message.sequence === sequence)) return false
+    if (
+      !this.acks.has(sequence) &&
+      !this.delayed?.items.some((message) => message.sequence === sequence)
+    ) {
+      return false
+    }
+
     tally.duplicates++
     this.options.pool.giveBack(1)
     return true
   }
 
-  private handle(chunk: Buffer, replyStart: number, replyEnd: number, sequence: number, bytes: number): void {
+  private handle(
+    chunk: Buffer,
+    replyStart: number,
+    replyEnd: number,
+    sequence: number,
+    bytes: number,
+  ): void {
     this.messages++
     this.bytes += bytes
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
@@ -174,7 +203,9 @@ class Puller implements Workload, Receiver<void> {
   /** Lets the server deliver a message again, perhaps to another client. */
   private reject(reply: string): void {
     const {client} = this.options
-    if (this.acknowledges && client.isConnected) client.send(Buffer.from(`PUB ${reply} 4\r\n-NAK\r\n`))
+    if (this.acknowledges && client.isConnected) {
+      client.send(Buffer.from(`PUB ${reply} 4\r\n-NAK\r\n`))
+    }
   }
 
   chunk(): void {
@@ -186,7 +217,10 @@ class Puller implements Workload, Receiver<void> {
     this.request()
   }
 
-  /** Acknowledges and counts messages. With --doubleack, they are counted after the server's confirmation. */
+  /**
+   * Acknowledges and counts messages. With --doubleack, they are counted after the server's
+   * confirmation.
+   */
   private count(): void {
     const {messages, bytes} = this
     const {tally} = this.options.client.run!
@@ -196,6 +230,7 @@ class Puller implements Workload, Receiver<void> {
       this.acks.send()
       if (!this.confirmsEach) tally.did(messages, bytes)
     }
+
     if (!this.fetches || this.fetchStart === 0 || this.inbox.expected > 0) return
     // The latency of a fetch without messages would only be its timeout.
     if (this.fetched > 0) tally.latencies.record(clock() - this.fetchStart)
@@ -204,19 +239,24 @@ class Puller implements Workload, Receiver<void> {
 
   private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
+
     const {client, plan, pool, facts} = this.options
     const {meaning, description, code} = status
     const consumer = `consumer ${plan.stream!.name} > ${facts.consumer!.name}`
     this.hasResponse = true
     this.inbox.tookStatus()
     if (meaning === 'alive') return
-    if (meaning === 'gone') client.fail(new NotFoundError(`${consumer} was deleted`))
-    else if (meaning === 'refused')
+
+    if (meaning === 'gone') {
+      client.fail(new NotFoundError(`${consumer} was deleted`))
+    } else if (meaning === 'refused') {
       client.fail(new CliError(`${consumer} rejected a request: ${description} (${code})`))
-    else if (meaning === 'retry') {
+    } else if (meaning === 'retry') {
       this.waitUntil = clock() + RETRY_MS
       this.abandonRequests()
-    } else pool.giveBack(this.inbox.end(status))
+    } else {
+      pool.giveBack(this.inbox.end(status))
+    }
   }
 
   private abandonRequests(): void {
@@ -232,16 +272,20 @@ class Puller implements Workload, Receiver<void> {
     const {client} = this.options
     const {run, reconnects, isConnected} = client
     if (!run || !isConnected) return
+
     const isNew = reconnects !== this.reconnects
     this.reconnects = reconnects
     acks.resend(isNew)
     if (run.isOver || !inbox.isOpen) return
+
     if (isNew || inbox.isLost()) this.abandonRequests()
     this.request()
   }
 }
 
-/** `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17). */
+/**
+ * `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17).
+ */
 export function readOrdered({plan, client, facts, warn}: WorkloadOptions): Workload {
   const slice: Slice = {
     stream: plan.stream!.name,
@@ -252,20 +296,26 @@ export function readOrdered({plan, client, facts, warn}: WorkloadOptions): Workl
   }
   return {
     async work({tally, share, signal}) {
-      let [received, messages, bytes] = [0, 0, 0]
+      let received = 0
+      let messages = 0
+      let bytes = 0
+
       const add = (size: number) => {
         messages++
         bytes += size
       }
+
       const count = () => {
         if (messages === tally.messages) return
         tally.ended = clock()
         tally.did(messages - tally.messages, bytes - tally.bytes)
       }
+
       const addDelayed = (size: number) => {
         add(size)
         count()
       }
+
       const delayed = plan.sleep ? new DelayedQueue(plan.sleep, addDelayed) : undefined
       const receiver = {
         message({headersStart, end}: {headersStart: number; end: number}) {

@@ -15,7 +15,10 @@ const RETRY_DELAY_MS = 100
 const MAX_IN_FLIGHT_BYTES = 64 * 1024 * 1024
 const MAX_WRITE_BYTES = 1024 * 1024
 
-/** The meaning of an answer: the bytes to count after a success, `again` for a temporary failure, or an error. */
+/**
+ * The meaning of an answer: the bytes to count after a success, `again` for a temporary failure, or
+ * an error.
+ */
 export type ReplyVerdict = number | 'again' | Error
 
 /** The messages of an exchange, and what their answers mean. */
@@ -35,18 +38,22 @@ export type BenchExchangeOptions = {
   /** Sends messages exactly when they are due, not with the next tick of a timer. */
   isPrecise?: boolean
   /**
-   * Whether each message has only one answer, so that a few reply subjects are enough. A server caches the routes of
-   * about a thousand subjects; a new subject costs half as much as storing a message.
+   * Whether each message has only one answer, so that a few reply subjects are enough. A server
+   * caches the routes of about a thousand subjects; a new subject costs half as much as storing a
+   * message.
    */
   isAnsweredOnce?: boolean
 }
 
-/** Maximum time for a message or batch. If nothing happens at all, the engine ends the run earlier. */
+/**
+ * Maximum time for a message or batch. If nothing happens at all, the engine ends the run earlier.
+ */
 export const getMaxWait = ({idleTimeout}: BenchmarkSettings): number => 2 * idleTimeout
 
 /**
- * Sends messages and receives their answers. The latency of a message starts when it is first sent or, with a rate,
- * when it is due. One subscription receives all answers, without a promise or timer for each.
+ * Sends messages and receives their answers. The latency of a message starts when it is first sent
+ * or, with a rate, when it is due. One subscription receives all answers, without a promise or
+ * timer for each.
  */
 export class Exchange implements Receiver<void> {
   private readonly client: BenchClient
@@ -81,14 +88,22 @@ export class Exchange implements Receiver<void> {
         ...vary,
         ({replyEnd}) =>
           (block, at, index) =>
-            writeDigits(block, at + replyEnd, NUMBER_DIGITS, inFlight.numberOf(index - client.run!.share.first)),
+            writeDigits(
+              block,
+              at + replyEnd,
+              NUMBER_DIGITS,
+              inFlight.numberOf(index - client.run!.share.first),
+            ),
       ],
     }
+
     const {frames, bytes} = createFrames(client, numbered, options.window)
     // A single message is answered before the next one overwrites its block.
     const block = frames.copy()
     const make: Dialogue['make'] =
-      options.window === 1 ? (first) => frames.fill(block, first, 1) : (first, count) => frames.make(first, count)
+      options.window === 1
+        ? (first) => frames.fill(block, first, 1)
+        : (first, count) => frames.make(first, count)
     return {make, bytes}
   }
 
@@ -108,14 +123,23 @@ export class Exchange implements Receiver<void> {
     const {inFlight, options, plan, client} = this
     const {share, pace, signal} = run
     if (!this.isPaced) this.send()
+
     while (this.isPaced && inFlight.next < share.count && !run.isOver) {
-      if (pace) await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
-      else await pause(plan.sleep!, signal)
+      if (pace) {
+        await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
+      } else {
+        await pause(plan.sleep!, signal)
+      }
+
       if (run.isOver) break
       this.send()
       if (!pace || this.room < 1 || !client.isConnected) await this.change(signal)
     }
-    while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) await this.change(signal)
+
+    while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) {
+      await this.change(signal)
+    }
+
     await run.settle(this.allAnswered())
   }
 
@@ -138,7 +162,11 @@ export class Exchange implements Receiver<void> {
 
   private get room(): number {
     const {inFlight, window, client} = this
-    return Math.min(window - inFlight.waiting, inFlight.room, client.run!.share.count - inFlight.next)
+    return Math.min(
+      window - inFlight.waiting,
+      inFlight.room,
+      client.run!.share.count - inFlight.next,
+    )
   }
 
   /** Sends the messages that are due, if there is room for them. */
@@ -146,15 +174,18 @@ export class Exchange implements Receiver<void> {
     const {inFlight, client, dialogue, maxWrite, plan} = this
     const {run} = client
     if (!run || run.isOver || !client.isConnected) return
+
     const {pace, share} = run
     const from = inFlight.next
     const wanted = pace ? pace.count() - from : plan.sleep ? 1 : Infinity
     const due = Math.min(this.room, wanted)
     if (due < 1) return
+
     const now = clock()
     for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.due(i) : now, now)
-    for (let i = from; i < from + due; i += maxWrite)
+    for (let i = from; i < from + due; i += maxWrite) {
       client.send(dialogue.make(share.first + i, Math.min(maxWrite, from + due - i)))
+    }
   }
 
   message(frame: Frame): void {
@@ -162,20 +193,26 @@ export class Exchange implements Receiver<void> {
     const {chunk, subjectEnd} = frame
     const index = inFlight.find(readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd))
     if (!client.run || index === undefined) return
+
     const {tally} = client.run
     if (this.answers === 0) this.chunkTime = clock()
     this.answers++
+
     const verdict = this.dialogue.judge(frame)
     if (verdict === 'again') {
       if (options.needsResponder && !this.hasAnswer) client.fail(noRespondersError())
       inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
       return
     }
+
     this.hasAnswer = true
     if (typeof verdict === 'number') {
       tally.latencies.record(this.chunkTime - inFlight.begunAt(index))
       tally.did(1, verdict)
-    } else tally.failed(1, verdict)
+    } else {
+      tally.failed(1, verdict)
+    }
+
     inFlight.remove(index)
   }
 
@@ -187,17 +224,23 @@ export class Exchange implements Receiver<void> {
     if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
   }
 
-  /** Repeats late messages, and after a reconnect all unanswered ones. Gives up on a message after `maxWait`. */
+  /**
+   * Repeats late messages, and after a reconnect all unanswered ones. Gives up on a message after
+   * `maxWait`.
+   */
   private check(): void {
     const {client, inFlight, plan} = this
     const {run, connection, api, isConnected} = client
     if (!run || !isConnected) return
+
     const isNew = client.reconnects !== this.reconnects
     this.reconnects = client.reconnects
+
     const now = clock()
     const maxWait = getMaxWait(plan)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
+
       const isLate = now - inFlight.lastSent(i) > api.timeout
       if (now - inFlight.firstSent(i) > maxWait) {
         run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
@@ -209,6 +252,7 @@ export class Exchange implements Receiver<void> {
         client.send(this.dialogue.make(run.share.first + i, 1))
       }
     }
+
     inFlight.advance()
     if (!this.isPaced) this.send()
     this.wake()

@@ -16,14 +16,15 @@ import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload
 const DIGITS = 16
 
 /**
- * `bench js get sync`: gets one message at a time, by sequence or, if sequences are missing, the next message. Without
- * a number of messages it restarts at the end of the stream.
+ * `bench js get sync`: gets one message at a time, by sequence or, if sequences are missing, the
+ * next message. Without a number of messages it restarts at the end of the stream.
  */
 export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
   const {first, last, messages, direct, gaps} = facts as GetFacts
   const exchange = new Exchange(client, plan, {window: 1})
   const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream!.name}`
   let hasGaps = gaps
+
   /** The sequence after the last received message. */
   let next = first
   const request = (rest: string) => {
@@ -33,15 +34,23 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
       vary: [
         ({body}: {body: number}) =>
           (block: Buffer, at: number, index: number) =>
-            writePadded(block, at + body + head.length, DIGITS, hasGaps ? next : first + (index % messages)),
+            writePadded(
+              block,
+              at + body + head.length,
+              DIGITS,
+              hasGaps ? next : first + (index % messages),
+            ),
       ],
     }
     return exchange.frame(template).make
   }
-  const [getExactly, getNext] = [request('}'), request(',"next_by_subj":">"}')]
+
+  const getExactly = request('}')
+  const getNext = request(',"next_by_subj":">"}')
 
   function judge(frame: Frame): ReplyVerdict {
     if (isNoResponders(frame)) return 'again'
+
     const got = direct ? readDirect(frame) : readStored(frame)
     const isEndless = client.run!.share.count === Infinity
     if ('bytes' in got) {
@@ -49,9 +58,11 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
       next = sequence >= last && isEndless ? first : sequence + 1
       return got.bytes
     }
+
     const {status, description} = got
     if (status !== 404) return new Error(`the stream returned an error: ${description} (${status})`)
     if (hasGaps && !isEndless) return new Error('the stream has no more messages')
+
     // The message was deleted after the setup.
     if (hasGaps) next = first
     hasGaps = true
@@ -77,37 +88,58 @@ const sequenceOf = ({headers}: Frame): number => {
 const BATCH_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 250
 
-/** The end of a batch: the sequence where the next batch starts, and the number of remaining messages. */
+/**
+ * The end of a batch: the sequence where the next batch starts, and the number of remaining
+ * messages.
+ */
 type End = {next: number; left: number} | 'again'
 
 /**
- * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count, because a batch that
- * is interrupted by a reconnect is requested again.
+ * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
+ * because a batch that is interrupted by a reconnect is requested again.
  */
 export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
   const {first, messages: available} = facts as GetFacts
   const {api, connection} = client
   const [filter = '>'] = plan.consumer?.filter ?? []
-  /** The number of the current request, its messages and bytes, and the time of the latest answer. */
-  let [request, messages, bytes, answeredAt] = [0, 0, 0, 0]
+
+  /**
+   * The number of the current request, its messages and bytes, and the time of the latest answer.
+   */
+  let request = 0
+  let messages = 0
+  let bytes = 0
+  let answeredAt = 0
   let end: (how: End) => void = () => {}
+
   const inbox = client.receiveReplies({
     message(frame) {
       const {chunk, subjectStart, subjectEnd} = frame
       if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request) return
+
       const got = readDirect(frame)
       if ('bytes' in got) {
         messages++
         bytes += got.bytes
         return
       }
+
       const {status, description} = got
       const headers = frame.headers.toString('latin1')
-      const field = (name: string) => Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
-      if (status === 204) end({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
-      else if (status === 404) end({next: 0, left: 0})
-      else if (status === 503) end('again')
-      else client.fail(new CliError(`the stream rejected a batched direct get: ${description} (${status})`))
+      const field = (name: string) =>
+        Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
+
+      if (status === 204) {
+        end({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
+      } else if (status === 404) {
+        end({next: 0, left: 0})
+      } else if (status === 503) {
+        end('again')
+      } else {
+        client.fail(
+          new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
+        )
+      }
     },
     chunk() {
       answeredAt = clock()
@@ -115,10 +147,16 @@ export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
   })
 
   function get(seq: number, batch: number): Promise<End> {
-    const body = {seq, next_by_subj: filter, batch, max_bytes: BATCH_BYTES + connection.info!.max_payload}
+    const body = {
+      seq,
+      next_by_subj: filter,
+      batch,
+      max_bytes: BATCH_BYTES + connection.info!.max_payload,
+    }
     messages = 0
     bytes = 0
     answeredAt = clock()
+
     return new Promise((resolve) => {
       end = resolve
       const reply = `${inbox}.${++request}`
@@ -130,20 +168,26 @@ export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
     let next = first + (share.first % available)
     while (tally.messages < share.count && !signal.aborted) {
       const since = clock()
-      const how = client.isConnected ? await get(next, Math.min(plan.batch!, share.count - tally.messages)) : 'again'
+      const how = client.isConnected
+        ? await get(next, Math.min(plan.batch!, share.count - tally.messages))
+        : 'again'
+
       if (how === 'again') {
         if (signal.aborted) return
         tally.retries++
         await sleep(RETRY_MS, signal)
         continue
       }
+
       next = how.next
       tally.did(messages, bytes)
       if (messages > 0) tally.latencies.record(clock() - since)
+
       if (how.left === 0 && tally.messages < share.count) {
         if (share.count < Infinity) throw new CliError(`the stream has no more messages`)
         next = first
       }
+
       if (plan.sleep) await sleep(plan.sleep, signal)
     }
   }
@@ -159,6 +203,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
         if (isLate || isNew) end('again')
         reconnects = client.reconnects
       }
+
       run.signal.addEventListener('abort', () => end('again'), {once: true})
       if (available > 0) await withPeriodicCheck(check, getAll(run))
     },
@@ -174,20 +219,30 @@ const NO_MESSAGE_ERROR = 10037
 
 export type Got = {bytes: number; message?: StoredMessage} | {status: number; description: string}
 
-/** Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the server added. */
+/**
+ * Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the
+ * server added.
+ */
 export function readDirect({chunk, headersStart, start, end}: Frame): Got {
   const version = headersStart + VERSION.length
   if (chunk[version] === SPACE) {
     const [line = ''] = chunk.toString('latin1', version + 1, start).split('\r\n')
     return {status: Number(line.slice(0, 3)), description: line.slice(4)}
   }
-  const hasOwnHeaders = chunk.compare(ORIGIN, 0, ORIGIN.length, version, version + ORIGIN.length) !== 0
+
+  const hasOwnHeaders =
+    chunk.compare(ORIGIN, 0, ORIGIN.length, version, version + ORIGIN.length) !== 0
   if (!hasOwnHeaders) return {bytes: end - start}
+
   const cut = chunk.subarray(headersStart, start).lastIndexOf(ORIGIN)
   return {bytes: end - start + (cut < 0 ? start - headersStart : cut + BLOCK_END)}
 }
 
-/** Reads a response of STREAM.MSG.GET. @throws ApiError unless the message does not exist */
+/**
+ * Reads a response of STREAM.MSG.GET.
+ *
+ * @throws ApiError unless the message does not exist
+ */
 export function readStored(frame: Frame): Got {
   const answer = parseJson(frame.body.toString())
   if (isObject(answer) && isObject(answer.error)) {
@@ -195,6 +250,7 @@ export function readStored(frame: Frame): Got {
     if (error.errCode !== NO_MESSAGE_ERROR) throw error
     return {status: 404, description: error.message}
   }
+
   const {message} = answer as {message: StoredMessage}
   const size = (base64 = '') => Buffer.byteLength(base64, 'base64')
   return {message, bytes: size(message.data) + size(message.hdrs)}

@@ -23,8 +23,8 @@ const QUEUE = 'q'
 const PUB = Buffer.from('PUB ')
 
 /**
- * `bench service serve`: replies to each request with a body of the planned size. Requests before the start of a run
- * are answered too, and count in the next run.
+ * `bench service serve`: replies to each request with a body of the planned size. Requests before
+ * the start of a run are answered too, and count in the next run.
  */
 export function serve(options: WorkloadOptions): Workload {
   const {plan, client, pool} = options
@@ -32,22 +32,28 @@ export function serve(options: WorkloadOptions): Workload {
   checkSize(client, body.length)
   const tail = Buffer.concat([Buffer.from(` ${body.length}\r\n`), body, Buffer.from('\r\n')])
   let replies: Buffer[] = []
+
   /** Requests that do not count yet, and the times of the first and last reply. */
-  let [answered, first, last] = [0, 0, 0]
+  let answered = 0
+  let first = 0
+  let last = 0
   let delayed: Promise<void> = Promise.resolve()
 
   const count = () => {
     const {run} = client
     if (!run || answered === 0) return
+
     const {tally} = run
     const messages = pool.take(answered)
     answered = 0
     if (messages === 0) return
+
     if (tally.messages === 0) tally.started = first
     tally.did(messages, messages * body.length)
     tally.ended = last
     if (pool.isEmpty) run.completed.resolve()
   }
+
   const send = (operations: Buffer[]) => {
     if (operations.length === 0) return
     client.send(Buffer.concat(operations))
@@ -60,11 +66,13 @@ export function serve(options: WorkloadOptions): Workload {
   const receiver = {
     message({chunk, replyStart, replyEnd}: Frame) {
       if (replyEnd === replyStart) return
+
       const operation = [PUB, Buffer.from(chunk.subarray(replyStart, replyEnd)), tail]
       if (!plan.sleep) {
         replies.push(...operation)
         return
       }
+
       delayed = delayed.then(async () => {
         await pause(plan.sleep!, client.run?.signal ?? NEVER)
         send(operation)
@@ -77,6 +85,7 @@ export function serve(options: WorkloadOptions): Workload {
     },
   }
   client.receive(plan.subject!, receiver, {queue: QUEUE})
+
   return {
     prepare: count,
     async work(run) {
@@ -91,7 +100,11 @@ export function serve(options: WorkloadOptions): Workload {
   }
 }
 
-/** `bench service request` and `bench latency --request`. @param window maximum number of unanswered requests */
+/**
+ * `bench service request` and `bench latency --request`.
+ *
+ * @param window maximum number of unanswered requests
+ */
 export function request(options: WorkloadOptions, window = 1): Workload {
   const {plan, client} = options
   const exchange = new Exchange(client, plan, {window, needsResponder: true, isPrecise: true})
@@ -114,7 +127,9 @@ function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
 /** Maximum number of unanswered requests: a slow answer must not delay the next requests. */
 const MAX_REQUESTS = 4096
 const MAX_BLOCK = 64
-/** Messages through another server that do not arrive within this time after the last one are lost. */
+/**
+ * Messages through another server that do not arrive within this time after the last one are lost.
+ */
 const LOSS_TIMEOUT_MS = 2000
 const RETRY_INTERVAL_MS = 50
 const CHECK_INTERVAL_MS = 20
@@ -127,13 +142,19 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
 }
 
 /** @param receiver receives the messages from another server */
-async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient): Promise<Workload> {
+async function measureDelivery(
+  options: WorkloadOptions,
+  receiver?: BenchClient,
+): Promise<Workload> {
   const {plan, client, member, id} = options
   const {connection, api} = client
-  let [run, sent, now] = [0, 0, 0]
+  let run = 0
+  let sent = 0
+  let now = 0
   let received = new ReceivedNumbers()
   let isReached = false
   receiver?.failed.catch(client.fail)
+
   // Each client has its own subject.
   const subject = `${plan.subject}.${member.client}`
   const template = createTemplate(client, {...plan, subject}, getBody(options))
@@ -142,6 +163,7 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
       (block, at, index) =>
         writeMark(block, at + bodyAt, run, index - client.run!.share.first),
   )
+
   const {frames, bytes} = createFrames(client, template, MAX_BLOCK)
   const inbound = receiver ?? client
   inbound.receive(plan.subjects === undefined ? subject : `${subject}.*`, {
@@ -164,17 +186,26 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
     },
   })
 
-  /** Waits until the servers have exchanged the subscription. @throws CliError if no message arrives in time */
+  /**
+   * Waits until the servers have exchanged the subscription.
+   *
+   * @throws CliError if no message arrives in time
+   */
   async function untilReached(to: BenchClient): Promise<void> {
     await to.connection.flush()
     for (const end = clock() + api.timeout; !isReached; ) {
       if (clock() > end) {
-        const [from, other] = [connection.getServer(), to.connection.getServer()]
-        throw new CliError(`messages from ${from} do not reach ${other} within ${goDuration(api.timeout)}`, {
-          exitCode: ExitCode.Timeout,
-          hint: 'check that the servers are connected and both users belong to the same account',
-        })
+        const from = connection.getServer()
+        const other = to.connection.getServer()
+        throw new CliError(
+          `messages from ${from} do not reach ${other} within ${goDuration(api.timeout)}`,
+          {
+            exitCode: ExitCode.Timeout,
+            hint: 'check that the servers are connected and both users belong to the same account',
+          },
+        )
       }
+
       connection.publish(subject)
       await Promise.race([delay(RETRY_INTERVAL_MS), client.failed])
     }
@@ -191,6 +222,7 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
       sent += count
     }
+
     // Messages arrive before the PONG, or were lost with the connection.
     while (received.count < sent && isCurrent()) {
       const isConfirmed = await connection.flush().then(
@@ -200,9 +232,12 @@ async function measureDelivery(options: WorkloadOptions, receiver?: BenchClient)
       if (isConfirmed) break
       await client.whenConnected()
     }
+
     const confirmed = clock()
     const isQuiet = () => clock() - Math.max(confirmed, tally.ended) > LOSS_TIMEOUT_MS
-    while (receiver && received.count < sent && isCurrent() && !isQuiet()) await sleep(CHECK_INTERVAL_MS, cancelled)
+    while (receiver && received.count < sent && isCurrent() && !isQuiet()) {
+      await sleep(CHECK_INTERVAL_MS, cancelled)
+    }
   }
 
   if (receiver) await untilReached(receiver)

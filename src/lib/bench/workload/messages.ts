@@ -30,11 +30,14 @@ export function createTemplate(
   {headers = [], ids = messageIds(client, plan)}: {headers?: string[]; ids?: MessageIds} = {},
 ): FrameTemplate {
   const {subject = '', subjects, randomSubjects = false} = plan
-  const block = encodeHeaders(parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]))
+  const block = encodeHeaders(
+    parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]),
+  )
   const message = {subject, headers: block, data}
   const vary: FrameTemplate['vary'] = []
   if (ids) vary.push((at) => ids.vary(at.headers, block!))
   if (subjects === undefined) return {message, vary}
+
   const order = subjectOrder(subjects, randomSubjects)
   const digits = subjectDigits(subjects)
   vary.push(
@@ -67,13 +70,21 @@ const inTurn =
     second(block, at, index)
   }
 
-/** The server closes connections that send larger messages. @param size of headers and body */
+/**
+ * The server closes connections that send larger messages.
+ *
+ * @param size of headers and body
+ */
 export function checkSize({connection}: BenchClient, size: number): void {
   const limit = connection.info?.max_payload ?? Infinity
-  if (size > limit)
-    throw new CliError(`a message of ${size} bytes, headers included, exceeds the limit of the server (${limit})`, {
-      hint: 'reduce --size, or increase max_payload on the server',
-    })
+  if (size > limit) {
+    throw new CliError(
+      `a message of ${size} bytes, headers included, exceeds the limit of the server (${limit})`,
+      {
+        hint: 'reduce --size, or increase max_payload on the server',
+      },
+    )
+  }
 }
 
 const RUN_DIGITS = 4
@@ -81,9 +92,13 @@ const NUMBER_DIGITS = 10
 
 type MessageIds = ReturnType<typeof messageIds>
 
-/** Unique message IDs: a nuid of the client, the run, and the number of the message. Undefined without --dedup. */
+/**
+ * Unique message IDs: a nuid of the client, the run, and the number of the message. Undefined
+ * without --dedup.
+ */
 export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
   if (!plan.stream?.dedup) return undefined
+
   const prefix = `${nuid.next()}-`
   return {
     header: `Nats-Msg-Id:${prefix}${'0'.repeat(RUN_DIGITS + NUMBER_DIGITS)}`,
@@ -102,7 +117,10 @@ export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
 export const findDigitsEnd = (headers: Uint8Array, text: string, digits: number): number =>
   Buffer.from(headers).indexOf(text) + text.length + digits
 
-/** Whether an answer means that there were no responders (ADR-4), for example while a stream has no leader. */
+/**
+ * Whether an answer means that there were no responders (ADR-4), for example while a stream has no
+ * leader.
+ */
 export const isNoResponders = ({headers, start, end}: Frame): boolean =>
   start === end && headers.toString('latin1', 0, NO_RESPONDERS.length) === NO_RESPONDERS
 
@@ -114,8 +132,15 @@ export function writeMark(block: Buffer, at: number, run: number, index: number)
 }
 
 /** The number of a message of this run, from 0; undefined for other messages. */
-export const markedIndex = (chunk: Buffer, start: number, end: number, run: number): number | undefined =>
-  end - start >= MARK_BYTES && chunk.readUInt32LE(start) === run ? chunk.readUInt32LE(start + 4) : undefined
+export const markedIndex = (
+  chunk: Buffer,
+  start: number,
+  end: number,
+  run: number,
+): number | undefined =>
+  end - start >= MARK_BYTES && chunk.readUInt32LE(start) === run
+    ? chunk.readUInt32LE(start + 4)
+    : undefined
 
 type Stamp = {run: number; publisher: number; index: number; time: number}
 
@@ -129,7 +154,9 @@ export function writeStamp(block: Buffer, at: number, {run, publisher, index, ti
 
 /** Whether a body has a stamp of this run. */
 export const isStamp = (chunk: Buffer, start: number, end: number, run: number): boolean =>
-  end - start >= STAMP_BYTES && chunk.readUInt32LE(start + 24) === MAGIC && chunk.readUInt32LE(start) === run
+  end - start >= STAMP_BYTES &&
+  chunk.readUInt32LE(start + 24) === MAGIC &&
+  chunk.readUInt32LE(start) === run
 
 export const readPublisher = (chunk: Buffer, start: number) => chunk.readUInt32LE(start + 4)
 export const readIndex = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 8)
@@ -157,8 +184,10 @@ export class ReceivedNumbers {
       more.set(this.bits)
       this.bits = more
     }
+
     const bit = 1 << (index & 7)
     if (this.bits[at]! & bit) return false
+
     this.bits[at]! |= bit
     this.count++
     return true
@@ -166,8 +195,8 @@ export class ReceivedNumbers {
 }
 
 /**
- * The unanswered messages of a run, by their index from 0. Each has a number, which its answer contains. Typed arrays
- * store them, because an object for each message would be slow.
+ * The unanswered messages of a run, by their index from 0. Each has a number, which its answer
+ * contains. Typed arrays store them, because an object for each message would be slow.
  */
 export class SendTimes {
   /** All messages before this index are answered. */
@@ -200,7 +229,9 @@ export class SendTimes {
 
   /** Starts a new run, which ignores answers to the previous one. */
   reset(): void {
-    for (let index = this.oldest; index < this.next; index++) if (this.has(index)) this.remove(index, false)
+    for (let index = this.oldest; index < this.next; index++) {
+      if (this.has(index)) this.remove(index, false)
+    }
     this.oldest = this.next = 0
   }
 
@@ -213,7 +244,11 @@ export class SendTimes {
     return index >= this.oldest && index < this.next && this.begun[index & this.mask] !== 0
   }
 
-  /** Adds the next message. @param begun when its latency started */
+  /**
+   * Adds the next message.
+   *
+   * @param begun when its latency started
+   */
   add(begun: number, now: number): void {
     const at = this.next++ & this.mask
     this.begun[at] = begun

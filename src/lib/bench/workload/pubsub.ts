@@ -17,7 +17,10 @@ import {
 } from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
-/** When everything is published, messages that do not arrive within this time after the last one are lost. */
+/**
+ * When everything is published, messages that do not arrive within this time after the last one are
+ * lost.
+ */
 const LOSS_TIMEOUT_MS = 2000
 
 const subscribedSubject = ({subject, subjects}: BenchmarkSettings) =>
@@ -27,6 +30,7 @@ const subscribedSubject = ({subject, subjects}: BenchmarkSettings) =>
 export function publishOrSubscribe(options: WorkloadOptions): Workload {
   const {plan, client, member, id} = options
   if (member.role === 'subscriber') return checkingSubscriber(options)
+
   let run = 0
   const template = createTemplate(client, plan, getBody(options))
   template.vary.push(({body: bodyAt}) => (block, at, index) => {
@@ -35,6 +39,7 @@ export function publishOrSubscribe(options: WorkloadOptions): Workload {
     const time = pace ? pace.due(own) : clock()
     writeStamp(block, at + bodyAt, {run, publisher: member.client, index: own, time})
   })
+
   return {
     ...publisher(client, plan, template),
     prepare({number}) {
@@ -44,7 +49,12 @@ export function publishOrSubscribe(options: WorkloadOptions): Workload {
 }
 
 function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
-  let [run, now, messages, bytes, last] = [0, 0, 0, 0, 0]
+  let run = 0
+  let now = 0
+  let messages = 0
+  let bytes = 0
+  let last = 0
+
   /** The received messages of each publisher. */
   let received = new Map<number, ReceivedNumbers>()
   let published: Map<number, number> | undefined
@@ -53,18 +63,22 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
       (sum, [publisher, count]) => sum + Math.max(0, count - (received.get(publisher)?.count ?? 0)),
       0,
     )
+
   client.receive(subscribedSubject(plan), {
     message({chunk, headersStart, start, end}) {
       if (!client.run || !isStamp(chunk, start, end, run)) return
+
       const {tally} = client.run
       if (now === 0) now = clock()
       const publisher = readPublisher(chunk, start)
       const from = received.get(publisher) ?? new ReceivedNumbers()
       if (from.count === 0) received.set(publisher, from)
+
       if (!from.add(readIndex(chunk, start))) {
         tally.duplicates++
         return
       }
+
       messages++
       bytes += end - headersStart
       tally.latencies.record(now - readTime(chunk, start))
@@ -84,7 +98,9 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
     const {cancelled} = current
     published = await current.published
     last = Math.max(last, clock())
-    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !cancelled.aborted) await sleep(20, cancelled)
+    while (missing() > 0 && clock() - last < LOSS_TIMEOUT_MS && !cancelled.aborted) {
+      await sleep(20, cancelled)
+    }
   }
 
   return {
@@ -107,7 +123,10 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
 /** After this many bytes, or after this time, a PING follows. */
 const GROUP_BYTES = 1024 * 1024
 const GROUP_MS = 10
-/** Maximum number of groups without a PONG: enough to keep the server busy without using much memory. */
+/**
+ * Maximum number of groups without a PONG: enough to keep the server busy without using much
+ * memory.
+ */
 const WINDOW = 4
 /** With a rate there are many small groups, which a slow network must not delay. */
 const RATE_WINDOW = 1000
@@ -122,15 +141,17 @@ export function publish(options: WorkloadOptions): Workload {
 }
 
 /**
- * Publishes groups of blocks. The PONG after a group confirms that the server has received it. The latency is the time
- * from the PING (with a rate: from when the first message of the group was due) to its PONG.
+ * Publishes groups of blocks. The PONG after a group confirms that the server has received it. The
+ * latency is the time from the PING (with a rate: from when the first message of the group was due)
+ * to its PONG.
  */
 function publisher(
   client: BenchClient,
   {sleep: pauseMs, rate, messages}: BenchmarkSettings,
   template: FrameTemplate,
 ): Workload {
-  // Preparing a large block takes longer than sending few messages. With a rate, few are due at a time.
+  // Preparing a large block takes longer than sending few messages. With a rate, few are due at a
+  // time.
   const maxBlock = pauseMs ? 1 : rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
   const {frames, bytes} = createFrames(client, template, maxBlock)
   const spare: Buffer[] = []
@@ -162,41 +183,52 @@ function publisher(
     const {share, pace, signal} = run
     const unconfirmed: Promise<void>[] = []
     let group: Group | undefined
+
     const endGroup = () => {
       if (group) unconfirmed.push(confirm(run, group))
       group = undefined
     }
+
     for (let sent = 0; sent < share.count && !run.isOver; ) {
       if (!client.isConnected) {
         endGroup()
         await client.whenConnected(run)
         continue
       }
+
       const due = pace ? pace.count() - sent : Infinity
       if (due < 1) {
         await pace!.roughly(sent)
         continue
       }
+
       const count = Math.min(frames.perBlock, share.count - sent, due)
       const now = clock()
       group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.due(sent) : now}
       write(group, share.first + sent, count)
       sent += count
       if (pace || pauseMs || group.size >= GROUP_BYTES || now - group.since >= GROUP_MS) endGroup()
-      if (unconfirmed.length >= (pace ? RATE_WINDOW : WINDOW)) await run.settle(unconfirmed.shift()!)
+
+      if (unconfirmed.length >= (pace ? RATE_WINDOW : WINDOW)) {
+        await run.settle(unconfirmed.shift()!)
+      }
+
       if (pauseMs) await pause(pauseMs, signal)
       // A publisher that is late never waits, but the answers of the server must be read.
       else if (pace) await nextTurn()
     }
+
     endGroup()
     await run.settle(Promise.all(unconfirmed))
   }
+
   return {work}
 }
 
 /** `bench sub`: a run starts with the first message. */
 export function subscribe({plan, client}: WorkloadOptions): Workload {
-  let [messages, bytes] = [0, 0]
+  let messages = 0
+  let bytes = 0
   client.receive(subscribedSubject(plan), {
     message({headersStart, end}: Frame) {
       if (!client.run || messages >= client.run.share.count) return
@@ -213,6 +245,7 @@ export function subscribe({plan, client}: WorkloadOptions): Workload {
       if (messages >= share.count) completed.resolve()
     },
   })
+
   return {
     prepare() {
       messages = 0

@@ -11,8 +11,8 @@ import {clock} from '../clock.ts'
 import type {WorkloadOptions} from './workload.ts'
 
 /**
- * The pull requests of a client, and the subscription for their messages. When requests are lost, a new subscription
- * replaces the old one, so that late messages are recognized.
+ * The pull requests of a client, and the subscription for their messages. When requests are lost, a
+ * new subscription replaces the old one, so that late messages are recognized.
  */
 export class PullInbox {
   private readonly options: WorkloadOptions
@@ -44,7 +44,13 @@ export class PullInbox {
     const {plan, client} = this.options
     this.subscription?.drain().catch(() => {})
     const inbox = createInbox(inboxPrefix(client.connection))
-    this.requests = new PullRequests(client.api, plan.stream!.name, this.consumer.name!, inbox, this.requests?.pin)
+    this.requests = new PullRequests(
+      client.api,
+      plan.stream!.name,
+      this.consumer.name!,
+      inbox,
+      this.requests?.pin,
+    )
     this.subscription = client.receive(`${inbox}.*`, this.receiver)
     this.sid = this.subscription.getID()
     this.asked = this.answered = 0
@@ -75,7 +81,13 @@ export class PullInbox {
   /** Requests messages. Returns their number, which the consumer can limit. */
   ask(wanted: number): number {
     const {plan, client} = this.options
-    const wish = {wanted, left: Infinity, maxPayload: client.connection.info!.max_payload, single: this.isSingle}
+    const wish = {
+      wanted,
+      left: Infinity,
+      maxPayload: client.connection.info!.max_payload,
+      single: this.isSingle,
+    }
+
     const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
     this.maxSilence = maxSilence
     this.lostAt = clock() + maxSilence
@@ -135,8 +147,9 @@ type AcksOptions = {
 }
 
 /**
- * Acknowledges messages in bulk (ADR-15): one write for all messages of a chunk. The server confirms the last
- * acknowledgement, which implies the others. Unconfirmed ones are sent again; repeated acknowledgements are harmless.
+ * Acknowledges messages in bulk (ADR-15): one write for all messages of a chunk. The server
+ * confirms the last acknowledgement, which implies the others. Unconfirmed ones are sent again;
+ * repeated acknowledgements are harmless.
  */
 export class Acks {
   private readonly client: BenchClient
@@ -163,8 +176,10 @@ export class Acks {
 
   add(chunk: Buffer, replyStart: number, replyEnd: number, sequence: number, bytes: number): void {
     if (this.options.coversAll) this.size = 0
-    if (this.size + MAX_OPERATION > this.buffer.length)
+    if (this.size + MAX_OPERATION > this.buffer.length) {
       this.buffer = Buffer.concat([this.buffer], 2 * this.buffer.length)
+    }
+
     const {buffer, tail} = this
     let at = this.size
     for (let i = 0; i < PUB.length; i++) buffer[at++] = PUB[i]!
@@ -179,6 +194,7 @@ export class Acks {
   send(): void {
     const {sequences, bytes, client, inbox} = this
     if (sequences.length === 0) return
+
     const number = ++this.batches
     const last = Buffer.from(` ${inbox}.${number}${ACK}`)
     const operations = Buffer.concat([this.buffer.subarray(0, this.replyEnd), last])
@@ -189,10 +205,15 @@ export class Acks {
     client.send(operations)
   }
 
-  /** Whether a message is acknowledged without confirmation, so that the server may deliver it again. */
+  /**
+   * Whether a message is acknowledged without confirmation, so that the server may deliver it
+   * again.
+   */
   has(sequence: number): boolean {
     const open = [...this.unconfirmed.values()]
-    return this.sequences.includes(sequence) || open.some(({sequences}) => sequences.includes(sequence))
+    return (
+      this.sequences.includes(sequence) || open.some(({sequences}) => sequences.includes(sequence))
+    )
   }
 
   resend(all: boolean): void {
@@ -206,10 +227,11 @@ export class Acks {
 
   /** Resolves when everything is confirmed. */
   async confirmed(): Promise<void> {
-    while (this.unconfirmed.size > 0)
+    while (this.unconfirmed.size > 0) {
       await new Promise<void>((resolve) => {
         this.resolve = resolve
       })
+    }
   }
 
   reset(): void {
@@ -218,11 +240,16 @@ export class Acks {
   }
 
   private confirm({chunk, subjectStart, subjectEnd, headersStart, start}: Frame): void {
-    // A status means that there were no responders, for example during an election. The batch is sent again.
+    // A status means that there were no responders, for example during an election. The batch is
+    // sent again.
     if (headersStart < start) return
-    const number = Number(chunk.toString('latin1', subjectStart + this.inbox.length + 1, subjectEnd))
+
+    const number = Number(
+      chunk.toString('latin1', subjectStart + this.inbox.length + 1, subjectEnd),
+    )
     const batch = this.unconfirmed.get(number)
     if (!batch) return
+
     this.unconfirmed.delete(number)
     this.options.onConfirmed(batch.sequences.length, batch.bytes)
     if (this.unconfirmed.size === 0) this.resolve()

@@ -39,7 +39,8 @@ export type WorkloadOptions = {
 }
 
 /** The body of the messages: the file of --payload, or zeros. */
-export const getBody = ({plan, payload}: WorkloadOptions): Uint8Array => payload ?? Buffer.alloc(plan.size)
+export const getBody = ({plan, payload}: WorkloadOptions): Uint8Array =>
+  payload ?? Buffer.alloc(plan.size)
 
 /** The work of one client, in all runs until its connection is closed. */
 export interface Workload {
@@ -63,8 +64,8 @@ export async function withPeriodicCheck(check: () => void, work: Promise<unknown
 }
 
 /**
- * The number of messages that clients share, also in several threads. A client takes some of them, and gives back those
- * that it did not receive.
+ * The number of messages that clients share, also in several threads. A client takes some of them,
+ * and gives back those that it did not receive.
  */
 export class MessagePool {
   private readonly left: BigInt64Array
@@ -78,7 +79,10 @@ export class MessagePool {
     Atomics.store(this.left, 0, BigInt(Math.min(count, Number.MAX_SAFE_INTEGER)))
   }
 
-  /** Takes up to `wanted` messages, but only a fair share of the remaining ones. Returns their number. */
+  /**
+   * Takes up to `wanted` messages, but only a fair share of the remaining ones. Returns their
+   * number.
+   */
   take(wanted: number, clients = 1): number {
     const left = Number(Atomics.load(this.left, 0))
     const most = Math.min(wanted, Math.max(1, Math.ceil(left / clients)))
@@ -101,7 +105,9 @@ export class MessagePool {
 export type WorkloadSetup = {
   facts: WorkloadFacts
   stream?: StreamConfig
-  /** The number of messages that can be read, and where they are, for errors: `in stream ORDERS`. */
+  /**
+   * The number of messages that can be read, and where they are, for errors: `in stream ORDERS`.
+   */
   available?: number
   where?: string
   /** Called before each run and the warm-up. */

@@ -11,10 +11,15 @@ export const gzip = {
 } satisfies Compression
 
 function decompress(body: Buffer, limit: number): Buffer {
-  const {buffer, engine} = gunzipSync(body, {maxOutputLength: limit, info: true}) as unknown as Result
+  const {buffer, engine} = gunzipSync(body, {
+    maxOutputLength: limit,
+    info: true,
+  }) as unknown as Result
+
   // Node takes a zero for the start of padding, and ignores all that follows.
   for (let at = engine.bytesWritten; at < body.length; at++) {
     if (body[at] !== 0) throw new Error('it has data after its end')
   }
+
   return buffer
 }

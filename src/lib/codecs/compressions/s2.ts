@@ -19,7 +19,9 @@ const CHUNK_BYTES = 65536
 
 export const s2 = {
   decompress(body: Buffer, limit: number) {
-    const isStream = IDENTIFIERS.some((identifier) => identifier.equals(body.subarray(0, identifier.length)))
+    const isStream = IDENTIFIERS.some((identifier) =>
+      identifier.equals(body.subarray(0, identifier.length)),
+    )
     return isStream ? readStream(body, limit) : readBlock(body, limit)
   },
   compress(body: Uint8Array) {
@@ -45,17 +47,21 @@ function readStream(body: Buffer, limit: number): Buffer {
     const type = body.readUInt8(at)
     const start = at + 4
     if (start > body.length) throw new Error('it is truncated')
+
     at = start + body.readUIntLE(at + 1, 3)
     if (at > body.length) throw new Error('it is truncated')
     if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new Error('it is damaged')
     if (type > UNCOMPRESSED) continue
+
     const data = body.subarray(start + 4, at)
     const part = type === COMPRESSED ? readBlock(data, left) : data
     if (checksum(part) !== body.readUInt32LE(start)) throw new Error('its checksum is wrong')
+
     parts.push(part)
     left -= part.length
     if (left < 0) throw tooLarge()
   }
+
   return Buffer.concat(parts)
 }
 
@@ -68,6 +74,7 @@ export function readBlock(block: Buffer, limit: number): Buffer {
   const output = Buffer.allocUnsafe(size)
   let end = 0
   let offset = 0
+
   while (!input.isOver) {
     const tag = input.byte()
     if ((tag & 3) === LITERAL) {
@@ -77,15 +84,19 @@ export function readBlock(block: Buffer, limit: number): Buffer {
       end += literal.length
       continue
     }
+
     const copy = readCopy(tag, input, offset)
     offset = copy.offset
     const next = end + copy.length
     if (offset === 0 || offset > end || next > size) throw new Error('it is damaged')
+
     // A copy that overlaps its result repeats it.
     if (offset >= copy.length) output.copy(output, end, end - offset, next - offset)
     else for (let i = end; i < next; i++) output[i] = output[i - offset]!
+
     end = next
   }
+
   if (end !== size) throw new Error('it is truncated')
   return output
 }
@@ -100,15 +111,22 @@ function literalLength(tag: number, input: Input): number {
   return 1 + (code < 60 ? code : input.integer(code - 59))
 }
 
-/** Added to the length of a copy that repeats the last offset, by the number of bytes that store the length. */
+/**
+ * Added to the length of a copy that repeats the last offset, by the number of bytes that store the
+ * length.
+ */
 const REPEAT_LENGTHS = [0, 8, 260, 65540]
 
 function readCopy(tag: number, input: Input, lastOffset: number): {offset: number; length: number} {
   const kind = tag & 3
-  if (kind !== NEAR_COPY) return {offset: input.integer(kind === COPY ? 2 : 4), length: (tag >> 2) + 1}
+  if (kind !== NEAR_COPY) {
+    return {offset: input.integer(kind === COPY ? 2 : 4), length: (tag >> 2) + 1}
+  }
+
   const code = (tag >> 2) & 7
   const offset = ((tag >> 5) << 8) | input.byte()
   if (offset > 0 || code <= 4) return {offset: offset || lastOffset, length: code + 4}
+
   const bytes = code - 4
   return {offset: lastOffset, length: input.integer(bytes) + REPEAT_LENGTHS[bytes]!}
 }

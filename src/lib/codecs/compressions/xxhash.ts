@@ -1,5 +1,5 @@
-// XXH64 (https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md), the checksum of zstd. It computes with halves
-// of 32 bits, because bigints would take longer than decompressing.
+// XXH64 (https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md), the checksum of zstd. It
+// computes with halves of 32 bits, because bigints would take longer than decompressing.
 
 /** A number of 64 bits without a sign. Its methods change it, and return it. */
 class Word {
@@ -29,7 +29,10 @@ class Word {
 
   multiply({high, low}: Word): this {
     const carry = multiplyHigh(this.low, low)
-    return this.set((carry + Math.imul(this.low, high) + Math.imul(this.high, low)) | 0, Math.imul(this.low, low))
+    return this.set(
+      (carry + Math.imul(this.low, high) + Math.imul(this.high, low)) | 0,
+      Math.imul(this.low, low),
+    )
   }
 
   xor({high, low}: Word): this {
@@ -62,7 +65,8 @@ const STRIPE_BYTES = 32
 /** Holds each input, so that no object is created for it. */
 const lane = new Word()
 
-const readLane = (data: DataView, at: number) => lane.set(data.getInt32(at + 4, true), data.getInt32(at, true))
+const readLane = (data: DataView, at: number) =>
+  lane.set(data.getInt32(at + 4, true), data.getInt32(at, true))
 
 /** The round of the specification for an accumulator of 0. */
 const mix = (word: Word) => word.multiply(PRIME_2).rotate(31).multiply(PRIME_1)

@@ -10,10 +10,17 @@ import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
 const MARK = Buffer.from(Array.from({length: 16}, () => Math.floor(Math.random() * 256)))
 const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
 
-/** The output of small frames, for which allocating takes longer than decompressing. It never keeps a mark. */
+/**
+ * The output of small frames, for which allocating takes longer than decompressing. It never keeps
+ * a mark.
+ */
 const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
 
-/** Decompresses a frame on Node 20, which has no zstd. @throws Error for damaged data, or more than `limit` bytes */
+/**
+ * Decompresses a frame on Node 20, which has no zstd.
+ *
+ * @throws Error for damaged data, or more than `limit` bytes
+ */
 export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
   const {bytes, size, maxSize, hasChecksum} = frame
   // The library uses the space of a whole block for its literals.
@@ -29,7 +36,10 @@ export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
     throw isLimited && error instanceof RangeError ? tooLarge() : new Error('it is damaged')
   }
 
-  if (hasChecksum && computeChecksum(content) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)) {
+  if (
+    hasChecksum &&
+    computeChecksum(content) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)
+  ) {
     throw new Error('its checksum is wrong')
   }
   return content
@@ -49,7 +59,8 @@ function decompressInto(output: Buffer, frame: ZstdFrame): Buffer {
 }
 
 /** The library is faster with these than with Buffers. */
-const toPlainArray = ({buffer, byteOffset, length}: Buffer) => new Uint8Array(buffer, byteOffset, length)
+const toPlainArray = ({buffer, byteOffset, length}: Buffer) =>
+  new Uint8Array(buffer, byteOffset, length)
 
 function appendMark({bytes, lastBlock, hasChecksum}: ZstdFrame): Buffer {
   const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)

@@ -28,7 +28,11 @@ const DICTIONARY_BYTES = [0, 1, 2, 4]
 const REPEATED_BYTE = 1
 const COMPRESSED = 2
 
-/** Finds the frames with content. @throws Error unless the body consists of complete frames */
+/**
+ * Finds the frames with content.
+ *
+ * @throws Error unless the body consists of complete frames
+ */
 export function splitFrames(body: Buffer): ZstdFrame[] {
   const frames: ZstdFrame[] = []
   for (let at = 0; at < body.length; ) {
@@ -40,7 +44,9 @@ export function splitFrames(body: Buffer): ZstdFrame[] {
     }
 
     if (magic !== MAGIC) throw new Error(`no frame begins at byte ${at}`)
-    if (frames.length === MAX_FRAMES) throw new Error(`it has more than ${number(MAX_FRAMES)} frames`)
+    if (frames.length === MAX_FRAMES) {
+      throw new Error(`it has more than ${number(MAX_FRAMES)} frames`)
+    }
     const frame = readFrame(body.subarray(at))
     frames.push(frame)
     at += frame.bytes.length
@@ -53,6 +59,7 @@ function readFrame(body: Buffer): ZstdFrame {
   let at = length
   let lastBlock = at
   let maxSize = 0
+
   for (let isLast = false; !isLast; ) {
     const header = readInteger(body, at, 3)
     const type = (header >> 1) & 3
@@ -76,12 +83,18 @@ function readHeader(body: Buffer): {size?: number; hasChecksum: boolean; length:
 
   const dictionaryAt = hasWindow ? 6 : 5
   const dictionaryBytes = DICTIONARY_BYTES[flags & 3] ?? 0
-  if (readInteger(body, dictionaryAt, dictionaryBytes) !== 0) throw new Error('it needs a dictionary')
+  if (readInteger(body, dictionaryAt, dictionaryBytes) !== 0) {
+    throw new Error('it needs a dictionary')
+  }
 
   const sizeAt = dictionaryAt + dictionaryBytes
   const sizeBytes = SIZE_BYTES[flags >> 6] || (hasWindow ? 0 : 1)
   const size = readInteger(body, sizeAt, sizeBytes) + (sizeBytes === 2 ? 256 : 0)
-  return {size: sizeBytes > 0 ? size : undefined, hasChecksum: (flags & 4) > 0, length: sizeAt + sizeBytes}
+  return {
+    size: sizeBytes > 0 ? size : undefined,
+    hasChecksum: (flags & 4) > 0,
+    length: sizeAt + sizeBytes,
+  }
 }
 
 /** With the lowest byte first. */

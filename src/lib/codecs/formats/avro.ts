@@ -13,10 +13,16 @@ import {isPlainNumber} from './json-numbers.ts'
  *
  * @param path a schema file, or a folder with .avsc files
  * @param name of the type, which may lack the namespace; not needed for the type of a file
- * @param otherFiles files and folders in which named types are searched, too; those of other formats are ignored
- * @throws CliError for an unreadable file; UsageError for an invalid schema, or if there is no such type
+ * @param otherFiles files and folders in which named types are searched, too; those of other
+ *   formats are ignored
+ * @throws CliError for an unreadable file; UsageError for an invalid schema, or if there is no such
+ *   type
  */
-export function openAvro(path: string, name?: string, {otherFiles = []}: {otherFiles?: string[]} = {}): Codec {
+export function openAvro(
+  path: string,
+  name?: string,
+  {otherFiles = []}: {otherFiles?: string[]} = {},
+): Codec {
   const type = loadSchema(path, name, otherFiles)
   return {
     name: `avro ${describeType(type)}`,
@@ -29,7 +35,11 @@ export function openAvro(path: string, name?: string, {otherFiles = []}: {otherF
   }
 }
 
-/** For `FILE:{header}`: `withType` returns the codecs of the named types. @throws CliError for an unreadable file */
+/**
+ * For `FILE:{header}`: `withType` returns the codecs of the named types.
+ *
+ * @throws CliError for an unreadable file
+ */
 export function openAvroTypes(path: string, options: {otherFiles: string[]}): Codec {
   const names = listTypeNames(path)
   const opened = new Map<string, Codec>()
@@ -47,7 +57,9 @@ export function openAvroTypes(path: string, options: {otherFiles: string[]}): Co
 export const schemalessAvro: Codec = {
   name: 'avro',
   decode(body, note) {
-    if (!isContainer(body)) throw new Error('it is no container file, so it needs a schema: add --schema order.avsc')
+    if (!isContainer(body)) {
+      throw new Error('it is no container file, so it needs a schema: add --schema order.avsc')
+    }
     return readContainer(body, note)
   },
   encode() {

@@ -26,7 +26,9 @@ export class BodyReader {
 
   /** @throws Error if the body has more bytes */
   finish(): void {
-    if (this.remaining > 0) throw new Error(`it has ${counted(this.remaining, 'byte')} after its value`)
+    if (this.remaining > 0) {
+      throw new Error(`it has ${counted(this.remaining, 'byte')} after its value`)
+    }
   }
 
   /** Moves over bytes, and returns the position of the first. */
@@ -69,7 +71,9 @@ export class BodyReader {
   /** Like countValues, for values that need at least a byte each. */
   protected expectValues(count: number): void {
     if (count > this.remaining) {
-      throw new Error(`it declares ${counted(count, 'value')} in the last ${counted(this.remaining, 'byte')}`)
+      throw new Error(
+        `it declares ${counted(count, 'value')} in the last ${counted(this.remaining, 'byte')}`,
+      )
     }
     this.countValues(count)
   }
@@ -82,7 +86,11 @@ export class BodyReader {
     this.depth--
   }
 
-  /** Reads a key that is no text, and returns its JSON. @param isBare whether a text needs no quotes */
+  /**
+   * Reads a key that is no text, and returns its JSON.
+   *
+   * @param isBare whether a text needs no quotes
+   */
   protected readOtherKey(readValue: () => unknown, isBare: boolean): string {
     const wasInKey = this.isInKey
     this.isInKey = true
@@ -99,7 +107,8 @@ export class BodyReader {
   /**
    * Adds an entry, and counts its key.
    *
-   * @param hasOtherKeys whether the map has keys that were no text, such as 1, which is printed like "1"
+   * @param hasOtherKeys whether the map has keys that were no text, such as 1, which is printed
+   *   like "1"
    */
   protected addEntry(map: PlainMap, key: string, value: unknown, hasOtherKeys = false): void {
     this.countValues(1)

@@ -1,6 +1,12 @@
 import type {Integer} from '../../base/integers.ts'
 import {nanoTime} from '../../base/units.ts'
-import {canFormatTime, type PlainMap, readUnsigned, toPlainInteger, toPlainNumber} from '../plain.ts'
+import {
+  canFormatTime,
+  type PlainMap,
+  readUnsigned,
+  toPlainInteger,
+  toPlainNumber,
+} from '../plain.ts'
 import {BodyReader} from './body-reader.ts'
 import {Decimal} from './decimal.ts'
 
@@ -25,8 +31,8 @@ const BIG_NEGATIVE = 3
 const SELF_DESCRIBED = 55799
 
 /**
- * Reads CBOR (RFC 8949). The decoder of the library has no limits, refuses texts and bytes of indefinite length, and
- * does not report repeated keys.
+ * Reads CBOR (RFC 8949). The decoder of the library has no limits, refuses texts and bytes of
+ * indefinite length, and does not report repeated keys.
  */
 export class CborReader extends BodyReader {
   readBody(): unknown {
@@ -127,16 +133,20 @@ export class CborReader extends BodyReader {
   private readMap(head: number): PlainMap {
     const count = this.readCount(head)
     this.enter()
+
     const map: PlainMap = {}
     let hasOtherKeys = false
     for (let i = 0; this.hasItem(i, count); i++) {
       const first = this.body[this.at] ?? 0
       const isText = first >> 5 === TEXT
       const isTimeText = first === ((TAG << 5) | TIME_TEXT)
-      const key = isText ? String(this.readValue()) : this.readOtherKey(() => this.readValue(), isTimeText)
+      const key = isText
+        ? String(this.readValue())
+        : this.readOtherKey(() => this.readValue(), isTimeText)
       hasOtherKeys ||= !isText
       this.addEntry(map, key, this.readValue(), hasOtherKeys)
     }
+
     this.leave()
     return map
   }
@@ -170,9 +180,11 @@ export class CborReader extends BodyReader {
   }
 }
 
-const toPlain = (value: number | bigint): Integer => (typeof value === 'number' ? value : toPlainInteger(value))
+const toPlain = (value: number | bigint): Integer =>
+  typeof value === 'number' ? value : toPlainInteger(value)
 
-const negate = (value: number | bigint): Integer => (typeof value === 'number' ? -1 - value : toPlain(-1n - value))
+const negate = (value: number | bigint): Integer =>
+  typeof value === 'number' ? -1 - value : toPlain(-1n - value)
 
 /** Converts a float of 16 bits (RFC 8949, appendix D). */
 function fromHalf(half: number): number {
@@ -187,7 +199,9 @@ function fromHalf(half: number): number {
 /** The digits of the nanoseconds of the latest date. */
 const TIME_DIGITS = 22
 
-/** Formats seconds since the epoch, with at least milliseconds. Undefined if that would lose digits. */
+/**
+ * Formats seconds since the epoch, with at least milliseconds. Undefined if that would lose digits.
+ */
 function formatSeconds(seconds: unknown): string | undefined {
   if (Number.isInteger(seconds) && Math.abs(Number(seconds)) < 2 ** 40) {
     return new Date(Number(seconds) * 1000).toISOString()

@@ -25,7 +25,11 @@ export class Decimal {
     this.exponent = end === 0 ? 0 : Number(exponent) - fraction.length + digits.length - end
   }
 
-  /** Undefined for other text than a number. @throws Error if it has too many digits */
+  /**
+   * Undefined for other text than a number.
+   *
+   * @throws Error if it has too many digits
+   */
   static parse(text: string): Decimal | undefined {
     const match = NUMBER.exec(text)
     if (!match) return undefined
@@ -33,13 +37,20 @@ export class Decimal {
     return new Decimal(match)
   }
 
-  /** A number stands for the digits with which it is printed. Undefined for other values, and for NaN and infinity. */
+  /**
+   * A number stands for the digits with which it is printed. Undefined for other values, and for
+   * NaN and infinity.
+   */
   static from(value: unknown): Decimal | undefined {
     if (value instanceof Decimal) return value
-    return typeof value === 'number' || typeof value === 'bigint' ? Decimal.parse(String(value)) : undefined
+    return typeof value === 'number' || typeof value === 'bigint'
+      ? Decimal.parse(String(value))
+      : undefined
   }
 
-  /** The number × 10^`scale`; undefined unless that is a whole number of at most `precision` digits. */
+  /**
+   * The number × 10^`scale`; undefined unless that is a whole number of at most `precision` digits.
+   */
   toUnscaled(scale: number, precision: number): bigint | undefined {
     if (this.digits === '') return 0n
     const zeros = this.exponent + scale
@@ -48,8 +59,8 @@ export class Decimal {
   }
 
   /**
-   * Whether these are digits of a double. Programs print it with as few as possible (0.1), or with a fixed number
-   * (0.10000000000000001).
+   * Whether these are digits of a double. Programs print it with as few as possible (0.1), or with
+   * a fixed number (0.10000000000000001).
    */
   describes(double: number): boolean {
     if (this.equals(String(double))) return true

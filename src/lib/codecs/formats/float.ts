@@ -6,8 +6,8 @@ const MIN_NORMAL = 2 ** -126
 const MAX_FLOAT_DIGITS = 9
 
 /**
- * The number with the fewest digits that becomes this float of 32 bits: 0.1 for 0.10000000149011612. A whole number
- * keeps all its digits.
+ * The number with the fewest digits that becomes this float of 32 bits: 0.1 for
+ * 0.10000000149011612. A whole number keeps all its digits.
  */
 export function shortenFloat(float: number): number {
   if (Number.isSafeInteger(float) || !Number.isFinite(float)) return float

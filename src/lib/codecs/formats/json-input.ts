@@ -15,7 +15,9 @@ export function encodeJson(text: string, codec: Codec): Uint8Array {
       throw new Error(`it has the key ${quote(key)} twice`)
     },
     onEscapedText(escaped) {
-      if (!escaped.isWellFormed()) throw new Error('a text has half of a surrogate pair, which UTF-8 cannot store')
+      if (!escaped.isWellFormed()) {
+        throw new Error('a text has half of a surrogate pair, which UTF-8 cannot store')
+      }
     },
   })
   return codec.encode(parser.readValue())

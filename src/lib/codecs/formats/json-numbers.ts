@@ -20,14 +20,17 @@ export function isPlainNumber(json: string, start = 0, end = json.length): boole
   return String(Number(text)) === text
 }
 
-/** The value of a whole number that is written with digits only, or that is printed so; otherwise undefined. */
+/**
+ * The value of a whole number that is written with digits only, or that is printed so; otherwise
+ * undefined.
+ */
 export function toWhole(decimal: Decimal): bigint | undefined {
   return /^-?\d+$/.test(decimal.text) ? BigInt(decimal.text) : decimal.toUnscaled(0, WHOLE_DIGITS)
 }
 
 /**
- * Converts a number of JSON for `--encode`. Whole numbers above 2^53 become bigints, because formats write other
- * numbers as doubles.
+ * Converts a number of JSON for `--encode`. Whole numbers above 2^53 become bigints, because
+ * formats write other numbers as doubles.
  *
  * @throws Error if that would change it
  */

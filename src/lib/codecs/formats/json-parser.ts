@@ -29,11 +29,16 @@ export function findEndOfNumber(json: string, start: number): number {
 
 /** Digits, and `.`, `e`, `E`, `+`, `-`. */
 const isInNumber = (code: number) =>
-  (code >= 0x30 && code <= 0x39) || code === 0x2e || (code | 0x20) === 0x65 || code === 0x2b || code === 0x2d
+  (code >= 0x30 && code <= 0x39) ||
+  code === 0x2e ||
+  (code | 0x20) === 0x65 ||
+  code === 0x2b ||
+  code === 0x2d
 
 /**
- * Parses JSON that is known to be valid, with what JSON.parse hides: the digits of numbers, and repeated keys.
- * lossless-json would lose the key `__proto__`, and needs 30 bytes of memory for each character of a text.
+ * Parses JSON that is known to be valid, with what JSON.parse hides: the digits of numbers, and
+ * repeated keys. lossless-json would lose the key `__proto__`, and needs 30 bytes of memory for
+ * each character of a text.
  */
 export class JsonParser {
   private readonly json: string
@@ -64,7 +69,10 @@ export class JsonParser {
     }
   }
 
-  /** The next character after white space, commas and colons, which valid JSON has only in the right places. */
+  /**
+   * The next character after white space, commas and colons, which valid JSON has only in the right
+   * places.
+   */
   private peek(): string | undefined {
     for (; ; this.at++) {
       const code = this.json.charCodeAt(this.at)
@@ -80,6 +88,7 @@ export class JsonParser {
       if (Object.hasOwn(object, key)) this.options.onRepeatedKey(key)
       setKey(object, key, this.readValue())
     }
+
     this.at++
     return object
   }

@@ -42,7 +42,11 @@ function parse(text: string): unknown {
   }
 }
 
-/** Looks at a text before any value is created. @throws Error if it is above a limit */
+/**
+ * Looks at a text before any value is created.
+ *
+ * @throws Error if it is above a limit
+ */
 function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   let depth = 0
   let keys = 0
@@ -76,7 +80,11 @@ function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   return {keys, hasPlainNumbers}
 }
 
-/** Whole numbers are exact, others have the precision of a double. @throws Error if there is no such double */
+/**
+ * Whole numbers are exact, others have the precision of a double.
+ *
+ * @throws Error if there is no such double
+ */
 function parseNumber(text: string, note?: (text: string) => void): number | bigint {
   const double = Number(text)
   const decimal = isPlainNumber(text) ? undefined : Decimal.parse(text)
@@ -85,6 +93,8 @@ function parseNumber(text: string, note?: (text: string) => void): number | bigi
   const whole = toWhole(decimal)
   if (whole !== undefined) return toPlainInteger(whole)
   if (!Number.isFinite(double)) throw new Error('it has a number that is too large for a double')
-  if (!decimal.describes(double)) note?.('has a number with more digits than a double, and is shown with it rounded')
+  if (!decimal.describes(double)) {
+    note?.('has a number with more digits than a double, and is shown with it rounded')
+  }
   return double
 }

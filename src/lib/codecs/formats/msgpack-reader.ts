@@ -5,8 +5,8 @@ const TIMESTAMP = -1
 const SECOND = 1_000_000_000n
 
 /**
- * Reads MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md). The decoder of the library has no limits,
- * misreads text that is not UTF-8, and does not report repeated keys.
+ * Reads MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md). The decoder of the
+ * library has no limits, misreads text that is not UTF-8, and does not report repeated keys.
  */
 export class MsgpackReader extends BodyReader {
   readBody(): unknown {
@@ -64,15 +64,19 @@ export class MsgpackReader extends BodyReader {
   private readMap(count: number): PlainMap {
     this.expectValues(count)
     this.enter()
+
     const map: PlainMap = {}
     let hasOtherKeys = false
     for (let i = 0; i < count; i++) {
       const head = this.body[this.at] ?? 0
       const isText = beginsText(head)
-      const key = isText ? String(this.readValue()) : this.readOtherKey(() => this.readValue(), mayBeginTime(head))
+      const key = isText
+        ? String(this.readValue())
+        : this.readOtherKey(() => this.readValue(), mayBeginTime(head))
       hasOtherKeys ||= !isText
       this.addEntry(map, key, this.readValue(), hasOtherKeys)
     }
+
     this.leave()
     return map
   }

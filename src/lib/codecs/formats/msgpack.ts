@@ -14,18 +14,30 @@ export const msgpack: Codec = {
   encode: (value) => encode(convertNumbers(value), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
 }
 
-/** The library writes whole numbers above 32 bits as floats unless they are bigints, and of those the last 64 bits. */
+/**
+ * The library writes whole numbers above 32 bits as floats unless they are bigints, and of those
+ * the last 64 bits.
+ */
 function convertNumbers(value: unknown): unknown {
   if (typeof value === 'number') return needs64Bits(value) ? BigInt(value) : value
-  if (typeof value === 'bigint') return value > MAX_UINT64 || value < MIN_INT64 ? toDouble(value) : value
+  if (typeof value === 'bigint') {
+    return value > MAX_UINT64 || value < MIN_INT64 ? toDouble(value) : value
+  }
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(convertNumbers)
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, convertNumbers(member)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [key, convertNumbers(member)]),
+  )
 }
 
-const needs64Bits = (value: number) => Number.isSafeInteger(value) && (value >= 2 ** 32 || value < -(2 ** 31))
+const needs64Bits = (value: number) =>
+  Number.isSafeInteger(value) && (value >= 2 ** 32 || value < -(2 ** 31))
 
-/** A double such as 1e20 is printed as a whole number. @throws Error for other numbers */
+/**
+ * A double such as 1e20 is printed as a whole number.
+ *
+ * @throws Error for other numbers
+ */
 function toDouble(value: bigint): number {
   const double = Number(value)
   if (Decimal.from(value)?.digits === Decimal.from(double)?.digits) return double

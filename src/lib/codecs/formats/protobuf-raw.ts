@@ -10,7 +10,8 @@ export const rawProtobuf: Codec = {
   name: 'protobuf',
   mayBeEmpty: true,
   decode(body) {
-    // Objects with numbers as keys need much memory, so count first. A field has at least two bytes.
+    // Objects with numbers as keys need much memory, so count first. A field has at least two
+    // bytes.
     if (body.length > 2 * MAX_VALUES) new RawDecoder(body).countValues(0, 1, new ValueCounter())
     return new RawDecoder(body).readMessage(0, 1)
   },
@@ -19,7 +20,9 @@ export const rawProtobuf: Codec = {
   },
 }
 
-/** Checks whether bytes are a message. Most texts are not, and an exception for each would be slow. */
+/**
+ * Checks whether bytes are a message. Most texts are not, and an exception for each would be slow.
+ */
 class Probe extends Reader {
   private isValid = true
 
@@ -56,7 +59,9 @@ class RawDecoder {
         this.countValues(tag >>> 3, depth + 1, counter)
       } else if ((tag & 7) === WireType.Length) {
         const outerEnd = reader.enter()
-        if (probe.isMessage(reader.position, reader.end, depth)) this.countValues(0, depth + 1, counter)
+        if (probe.isMessage(reader.position, reader.end, depth)) {
+          this.countValues(0, depth + 1, counter)
+        }
         reader.leave(outerEnd)
       } else {
         reader.skip(tag, depth)
@@ -103,7 +108,9 @@ class RawDecoder {
     const outerEnd = reader.enter()
     const {position, end} = reader
     const isMessage = probe.isMessage(position, end, depth)
-    const value = isMessage ? this.readMessage(0, depth + 1) : toText(reader.bytes.subarray(position, end))
+    const value = isMessage
+      ? this.readMessage(0, depth + 1)
+      : toText(reader.bytes.subarray(position, end))
     reader.leave(outerEnd)
     return value
   }

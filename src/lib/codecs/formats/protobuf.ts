@@ -12,7 +12,10 @@ type Options = {
   importPaths?: string[]
   /** Whether `decode` includes the fields that have their default value. */
   printsDefaults?: boolean
-  /** Whether `withType` may choose the message. If `name` is needed but missing, only decoding and encoding fail. */
+  /**
+   * Whether `withType` may choose the message. If `name` is needed but missing, only decoding and
+   * encoding fail.
+   */
   mayChooseLater?: boolean
 }
 
@@ -21,15 +24,22 @@ type Options = {
  *
  * @param path a .proto file, a folder with such files, or a descriptor set
  * @param name may be missing if the files have only one message
- * @throws CliError for an unreadable file; UsageError if there is no such message, or it needs a missing import
+ * @throws CliError for an unreadable file; UsageError if there is no such message, or it needs a
+ *   missing import
  */
-export async function openProtobuf(path: string, name?: string, options: Options = {}): Promise<Codec> {
+export async function openProtobuf(
+  path: string,
+  name?: string,
+  options: Options = {},
+): Promise<Codec> {
   const {importPaths = [], printsDefaults = false, mayChooseLater = false} = options
   const schema = new ProtoSchema(path, await readFiles(path, importPaths))
   const codecs = new Codecs(schema, printsDefaults)
 
   const chosen = name ?? schema.findOnlyName()
-  if (chosen === undefined && mayChooseLater && schema.hasMessages()) return codecs.get(schema.explainChoice())
+  if (chosen === undefined && mayChooseLater && schema.hasMessages()) {
+    return codecs.get(schema.explainChoice())
+  }
 
   const type = chosen === undefined ? undefined : schema.find(chosen)
   if (!type) throw schema.explainChoice(name)
@@ -50,7 +60,9 @@ class Codecs {
 
   /** @param type or the reason why there is none, which the codec then throws for every body */
   get(type: MessageType | Error): Codec {
-    const codec = this.created.get(type) ?? (type instanceof Error ? this.createFailing(type) : this.create(type))
+    const codec =
+      this.created.get(type) ??
+      (type instanceof Error ? this.createFailing(type) : this.create(type))
     this.created.set(type, codec)
     return codec
   }

@@ -47,7 +47,9 @@ export const READ_ONLY = ' (read-only)'
 
 export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
 
-/** Writes a context like the Go client, which escapes &, <, > and ends the file without a newline. */
+/**
+ * Writes a context like the Go client, which escapes &, <, > and ends the file without a newline.
+ */
 export function contextToText(context: Context): string {
   const {decode, schema, import_path, read_only, ...settings} = {...emptyContext, ...context}
   const own = {
@@ -56,8 +58,12 @@ export function contextToText(context: Context): string {
     import_path: import_path.length > 0 ? import_path : undefined,
     read_only: read_only || undefined,
   }
+
   const text = JSON.stringify({...settings, ...own}, undefined, 2)
-  return text.replace(/[&<>\u2028\u2029]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return text.replace(
+    /[&<>\u2028\u2029]/g,
+    (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
 }
 
 export function contextFromText(
@@ -66,19 +72,27 @@ export function contextFromText(
   path: string,
   hint = `correct the file in an editor, or remove it: nats context rm ${shellWord(name)} --force`,
 ): Context {
-  const fail = (problem: string) => new CliError(`context "${name}" cannot be read: ${path}${problem}`, {hint})
+  const fail = (problem: string) =>
+    new CliError(`context "${name}" cannot be read: ${path}${problem}`, {hint})
   let parsed: unknown
+
   try {
     parsed = JSON.parse(text)
   } catch {
     throw fail(`: not JSON: ${isTooDeep(text) ? 'it is nested too deeply' : jsonProblem(text)}`)
   }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) throw fail(': not a JSON object')
-  const isSet = ([key, value]: [string, unknown]) => value !== null || !Object.hasOwn(emptyContext, key)
+
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
+    throw fail(': not a JSON object')
+  }
+
+  const isSet = ([key, value]: [string, unknown]) =>
+    value !== null || !Object.hasOwn(emptyContext, key)
   const set = Object.fromEntries(Object.entries(parsed).filter(isSet))
 
   const wrong = contextKeys.find((key) => Object.hasOwn(set, key) && !hasType(key, set[key]))
   if (wrong === undefined) return {...emptyContext, ...set}
+
   const before = text.slice(0, text.search(new RegExp(`"${wrong}"\\s*:`)))
   throw fail(`, line ${before.split('\n').length}: "${wrong}" must be ${TYPES[wrong] ?? 'text'}`)
 }
@@ -99,17 +113,26 @@ const hasType = (key: keyof Context, value: unknown): boolean =>
     : typeof value === typeof emptyContext[key]
 
 /** Quotes a word for a shell if necessary. */
-export const shellWord = (word: string) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
+export const shellWord = (word: string) =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /** Most file systems allow 255 bytes, with `.json`. */
 const MAX_NAME_BYTES = 250
 
-/** Checks a name that is used for a file or folder. @param type of the named object */
+/**
+ * Checks a name that is used for a file or folder.
+ *
+ * @param type of the named object
+ */
 export function checkName(name: string, type = 'context'): void {
   const problem = nameProblem(name)
   const article = /^[aeiou]/.test(type) ? 'an' : 'a'
-  if (problem)
-    throw new UsageError(`not ${article} ${type} name: ${quote(name)} ${problem}`, 'use letters, digits, - and _')
+  if (problem) {
+    throw new UsageError(
+      `not ${article} ${type} name: ${quote(name)} ${problem}`,
+      'use letters, digits, - and _',
+    )
+  }
 }
 
 export function nameProblem(name: string): string | undefined {

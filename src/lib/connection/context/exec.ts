@@ -7,9 +7,15 @@ export const EXEC_VARIABLE = 'NATS_SERVER_EXEC'
 export type ExecSession = {
   /** The configuration folder whose selected context does not apply. */
   configFolder: string
-  /** A temporary file with the name of the context that a command has selected since the servers started. */
+  /**
+   * A temporary file with the name of the context that a command has selected since the servers
+   * started.
+   */
   selectionFile: string
-  /** The ports of the servers, and the password of the user `sys`. Missing if the system account has no user. */
+  /**
+   * The ports of the servers, and the password of the user `sys`. Missing if the system account has
+   * no user.
+   */
   system?: {ports: number[]; password: string}
 }
 
@@ -20,8 +26,8 @@ export function readExecSession(): ExecSession | undefined {
 }
 
 /**
- * Whether the selected context was selected outside of `server exec`, and so is for another server. A script that has
- * its own configuration folder, or removes NATS_URL, means that context.
+ * Whether the selected context was selected outside of `server exec`, and so is for another server.
+ * A script that has its own configuration folder, or removes NATS_URL, means that context.
  */
 export function isSelectedOutside(name: string): boolean {
   const session = readExecSession()

@@ -4,7 +4,14 @@ import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
 import {quote} from '../../base/secrets.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
 import {configFolder, homeFolder} from '../../os/platform.ts'
-import {type Context, checkName, contextFromText, contextToText, nameProblem, shellWord} from './context.ts'
+import {
+  type Context,
+  checkName,
+  contextFromText,
+  contextToText,
+  nameProblem,
+  shellWord,
+} from './context.ts'
 import {isSelectedOutside, recordSelection} from './exec.ts'
 
 /*
@@ -43,7 +50,10 @@ export function contextNames(): string[] {
   }
 }
 
-export function listContexts(): {contexts: SavedContext[]; broken: Array<{name: string; error: Error}>} {
+export function listContexts(): {
+  contexts: SavedContext[]
+  broken: Array<{name: string; error: Error}>
+} {
   const contexts: SavedContext[] = []
   const broken: Array<{name: string; error: Error}> = []
   for (const name of contextNames()) {
@@ -53,6 +63,7 @@ export function listContexts(): {contexts: SavedContext[]; broken: Array<{name: 
       broken.push({name, error: error as Error})
     }
   }
+
   return {contexts, broken}
 }
 
@@ -70,17 +81,30 @@ function readIfSaved(name: string): Context | undefined {
 
 /** Finds a context by its name or, like the Go client, by a .json file anywhere. */
 export function findContext(named: string): SavedContext {
-  const text = named.endsWith('.json') ? reading(`the context ${quote(named)}`, () => readIfExists(named)) : undefined
+  const text = named.endsWith('.json')
+    ? reading(`the context ${quote(named)}`, () => readIfExists(named))
+    : undefined
+
   if (text === undefined) {
-    if (/[/\\].*\.json$/s.test(named)) throw new NotFoundError(`context not found: there is no file ${quote(named)}`)
+    if (/[/\\].*\.json$/s.test(named)) {
+      throw new NotFoundError(`context not found: there is no file ${quote(named)}`)
+    }
     return {name: named, path: contextPath(named), context: readContext(named)}
   }
+
   const name = basename(named, '.json')
-  return {name, path: named, context: contextFromText(text, name, named, 'correct the file in an editor')}
+  return {
+    name,
+    path: named,
+    context: contextFromText(text, name, named, 'correct the file in an editor'),
+  }
 }
 
 /** The context of a command: from its flag, NATS_CONTEXT, or else the selected one. */
-export function contextInUse(flags: {context?: string; 'no-context'?: boolean}): SavedContext | undefined {
+export function contextInUse(flags: {
+  context?: string
+  'no-context'?: boolean
+}): SavedContext | undefined {
   if (flags['no-context']) return undefined
   if (flags.context) return findContext(flags.context)
   const {NATS_CONTEXT: named = '', [KEPT]: text} = process.env
@@ -89,18 +113,29 @@ export function contextInUse(flags: {context?: string; 'no-context'?: boolean}):
   return named ? findContext(named) : readSelectedContext()
 }
 
-/** Whether the user asked for a context by its name. `nats shell` sets NATS_CONTEXT also for the selected one. */
+/**
+ * Whether the user asked for a context by its name. `nats shell` sets NATS_CONTEXT also for the
+ * selected one.
+ */
 export function isContextNamed(flags: {context?: string}): boolean {
   const {NATS_CONTEXT: named, [KEPT]: kept} = process.env
   return Boolean(flags.context || (named && !kept))
 }
 
-/** The variable with the context of `nats shell`. The shell keeps using it if its file or the selection changes. */
+/**
+ * The variable with the context of `nats shell`. The shell keeps using it if its file or the
+ * selection changes.
+ */
 export const KEPT = 'NATS_SHELL_CONTEXT'
-/** The context applies only while NATS_CONTEXT is `named`, so that a program can still choose another one. */
+/**
+ * The context applies only while NATS_CONTEXT is `named`, so that a program can still choose
+ * another one.
+ */
 type Kept = {named: string; saved?: SavedContext}
 
-/** The environment variables that make commands use this context, or none, also in other processes. */
+/**
+ * The environment variables that make commands use this context, or none, also in other processes.
+ */
 export function keepContext(saved: SavedContext | undefined): {[name: string]: string | undefined} {
   const isNamed = saved && dirname(saved.path) === contextFolder()
   const named = isNamed ? saved.name : saved?.path && resolve(saved.path)
@@ -108,13 +143,17 @@ export function keepContext(saved: SavedContext | undefined): {[name: string]: s
 }
 
 /** Whether a context has a file, even a broken one or a dangling symbolic link. */
-export const contextExists = (name: string) => lstatSync(contextPath(name), {throwIfNoEntry: false}) !== undefined
+export const contextExists = (name: string) =>
+  lstatSync(contextPath(name), {throwIfNoEntry: false}) !== undefined
 
 export function notFound(name: string): NotFoundError {
   const known = contextNames()
-  const shown = known.length > 10 ? `${known.slice(0, 10).join(', ')}, … (nats context ls)` : known.join(', ')
+  const shown =
+    known.length > 10 ? `${known.slice(0, 10).join(', ')}, … (nats context ls)` : known.join(', ')
   const hint =
-    known.length > 0 ? `known contexts: ${shown}` : `none is saved; save it: nats context add ${shellWord(name)}`
+    known.length > 0
+      ? `known contexts: ${shown}`
+      : `none is saved; save it: nats context add ${shellWord(name)}`
   return new NotFoundError(`context not found: ${quote(name)}`, hint)
 }
 
@@ -124,12 +163,13 @@ export const selectedContext = (): string | undefined => readName(selectedFile()
 export const previousContext = (): string | undefined => readName(previousFile())
 
 /**
- * The selected context; undefined if none is selected, or if `server exec` hides it. A missing context is an error, and
- * stays selected: without it commands could use the wrong server.
+ * The selected context; undefined if none is selected, or if `server exec` hides it. A missing
+ * context is an error, and stays selected: without it commands could use the wrong server.
  */
 export function readSelectedContext(): SavedContext | undefined {
   const name = selectedContext()
   if (name === undefined || isSelectedOutside(name)) return undefined
+
   const context = nameProblem(name) ? undefined : readIfSaved(name)
   if (context) return {name, path: contextPath(name), context}
   throw new NotFoundError(
@@ -138,7 +178,10 @@ export function readSelectedContext(): SavedContext | undefined {
   )
 }
 
-/** Changes or creates a context while no other process does. `change` gets undefined for a new context. */
+/**
+ * Changes or creates a context while no other process does. `change` gets undefined for a new
+ * context.
+ */
 export async function updateContext(name: string, change: (saved: Context | undefined) => Context) {
   const path = contextPath(name)
   return changing(`save context "${name}"`, () => {
@@ -155,6 +198,7 @@ export async function updateContext(name: string, change: (saved: Context | unde
 /** Removes a context, even an unreadable one, and its selection. */
 export async function removeContext(name: string): Promise<{unselected: boolean}> {
   if (!contextExists(name)) throw notFound(name)
+
   const path = contextPath(name)
   return changing(`remove context "${name}"`, () => {
     rmSync(path, {force: true})
@@ -168,6 +212,7 @@ export async function selectContext(name: string): Promise<Context> {
   const context = readContext(name)
   recordSelection(name)
   if (selectedContext() === name) return context
+
   await changing(`select context "${name}"`, () => {
     const before = selectedContext()
     if (before !== undefined && before !== name) replaceFile(previousFile(), before)
@@ -178,22 +223,35 @@ export async function selectContext(name: string): Promise<Context> {
 
 export type ContextSelection = {selected?: string; previous?: string}
 
-export const currentSelection = (): ContextSelection => ({selected: selectedContext(), previous: previousContext()})
+export const currentSelection = (): ContextSelection => ({
+  selected: selectedContext(),
+  previous: previousContext(),
+})
 
 /** Removes contexts, and restores an earlier selection if one of them is selected. */
-export async function removeTemporaryContexts(names: string[], {selected, previous}: ContextSelection): Promise<void> {
+export async function removeTemporaryContexts(
+  names: string[],
+  {selected, previous}: ContextSelection,
+): Promise<void> {
   await changing('remove temporary contexts', () => {
     const isSelected = names.includes(selectedContext() ?? '')
     for (const name of names) rmSync(contextPath(name), {force: true})
     if (!isSelected) return
+
     const restore = (file: string, name?: string) =>
-      name !== undefined && contextExists(name) ? replaceFile(file, name) : rmSync(file, {force: true})
+      name !== undefined && contextExists(name)
+        ? replaceFile(file, name)
+        : rmSync(file, {force: true})
     restore(selectedFile(), selected)
     restore(previousFile(), previous)
   })
 }
 
-/** Clears the selection. @returns the name of the context that was selected */
+/**
+ * Clears the selection.
+ *
+ * @returns the name of the context that was selected
+ */
 export async function unselectContext(): Promise<string | undefined> {
   if (selectedContext() === undefined) return undefined
   return changing('unselect the context', () => {
@@ -205,7 +263,9 @@ export async function unselectContext(): Promise<string | undefined> {
   })
 }
 
-/** Reads a name, which may end with a newline. A file in an inaccessible folder counts as missing. */
+/**
+ * Reads a name, which may end with a newline. A file in an inaccessible folder counts as missing.
+ */
 function readName(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8').replace(/[\r\n]+$/, '') || undefined
@@ -230,7 +290,11 @@ function unreadable(object: string, cause: unknown): CliError {
   })
 }
 
-/** Changes contexts while no other process does. @param action for errors */
+/**
+ * Changes contexts while no other process does.
+ *
+ * @param action for errors
+ */
 async function changing<T>(action: string, work: () => T): Promise<T> {
   try {
     return await withLock(join(configFolder(), 'context.lock'), work)

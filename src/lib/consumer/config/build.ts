@@ -5,7 +5,12 @@ import type {JetStreamApi} from '../../jetstream/api.ts'
 import {CONSUMER_FIELDS} from '../../jetstream/config/consumer-fields.ts'
 import {configNeeds, isZero, sameValue} from '../../jetstream/config/fields.ts'
 import {serverMetadata} from '../../jetstream/config/metadata.ts'
-import {type ConsumerConfig, type ConsumerInfo, consumerInfo, isPush} from '../../jetstream/consumers.ts'
+import {
+  type ConsumerConfig,
+  type ConsumerInfo,
+  consumerInfo,
+  isPush,
+} from '../../jetstream/consumers.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {checkName} from '../../jetstream/name.ts'
@@ -29,12 +34,19 @@ export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
  * @param base `newConsumer`, an existing configuration or a file
  * @throws UsageError for contradictions
  */
-export function buildConsumer(base: ConsumerConfig, options: ConsumerOptions, now = new Date()): ConsumerConfig {
+export function buildConsumer(
+  base: ConsumerConfig,
+  options: ConsumerOptions,
+  now = new Date(),
+): ConsumerConfig {
   const config = {...base}
   for (const [field, {flag}] of Object.entries(CONSUMER_FIELDS)) {
     const value = options[flag as keyof ConsumerOptions]
-    if (value !== undefined) config[field] = CONVERSIONS[flag!]?.(value as never, base, now) ?? value
+    if (value !== undefined) {
+      config[field] = CONVERSIONS[flag!]?.(value as never, base, now) ?? value
+    }
   }
+
   applyMode(config, options)
   applyDelivery(config, options, now)
   applyBackoff(config, options)
@@ -49,10 +61,17 @@ const CONVERSIONS: {[flag: string]: (value: never, base: ConsumerConfig, now: Da
   pause: (until: string, _base, now) => pauseUntil(until, now).toISOString(),
 }
 
-const PUSH_FIELDS = ['deliver_subject', 'deliver_group', 'rate_limit_bps', 'idle_heartbeat', 'flow_control']
+const PUSH_FIELDS = [
+  'deliver_subject',
+  'deliver_group',
+  'rate_limit_bps',
+  'idle_heartbeat',
+  'flow_control',
+]
 
 function applyMode(config: ConsumerConfig, options: ConsumerOptions): void {
-  // A copy can have another mode (push or pull) than its source. The server then refuses the fields of the old mode.
+  // A copy can have another mode (push or pull) than its source. The server then refuses the fields
+  // of the old mode.
   if (options.pull) for (const field of PUSH_FIELDS) delete config[field]
   if (options.target) delete config.max_waiting
 
@@ -71,13 +90,20 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
     if (subjects.length === 1) config.filter_subject = subjects[0]
     if (subjects.length > 1) config.filter_subjects = subjects
   }
+
   if (options.deliver === undefined) return
   delete config.opt_start_seq
   delete config.opt_start_time
   Object.assign(config, startPolicy(options.deliver, now))
+
   // The server requires a filter for this policy.
-  if (config.deliver_policy === 'last_per_subject' && !config.filter_subject && !config.filter_subjects?.length)
+  if (
+    config.deliver_policy === 'last_per_subject' &&
+    !config.filter_subject &&
+    !config.filter_subjects?.length
+  ) {
     config.filter_subject = '>'
+  }
 }
 
 /** In nanoseconds. */
@@ -86,18 +112,31 @@ const MINUTE = 60_000_000_000
 const backoffSteps = (options: ConsumerOptions) => options['backoff-steps'] ?? 10
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
-  const {backoff, wait, 'backoff-min': min = MINUTE, 'backoff-max': max = times(20, MINUTE)} = options
+  const {
+    backoff,
+    wait,
+    'backoff-min': min = MINUTE,
+    'backoff-max': max = times(20, MINUTE),
+  } = options
+
   for (const flag of ['backoff-steps', 'backoff-min', 'backoff-max'] as const) {
-    if (options[flag] !== undefined && backoff !== 'linear') throw new UsageError(`--${flag} needs --backoff linear`)
+    if (options[flag] !== undefined && backoff !== 'linear') {
+      throw new UsageError(`--${flag} needs --backoff linear`)
+    }
   }
+
   if (backoff === 'none') {
     // The server set `ack_wait` to the first wait of the backoff.
     if (config.backoff?.length && !wait) delete config.ack_wait
     delete config.backoff
   }
+
   if (backoff === 'linear') config.backoff = linearBackoff(backoffSteps(options), min, max)
-  if (config.backoff?.length && wait)
-    throw new UsageError(`--wait and ${backoff ? '--backoff' : 'the backoff of this consumer'} contradict each other`)
+  if (config.backoff?.length && wait) {
+    throw new UsageError(
+      `--wait and ${backoff ? '--backoff' : 'the backoff of this consumer'} contradict each other`,
+    )
+  }
 }
 
 /** `steps` waits that grow evenly from `min` to less than `max`, as in the Go client. */
@@ -119,10 +158,14 @@ function applyGroups(config: ConsumerConfig, options: ConsumerOptions): void {
   if (given) {
     config.priority_groups = splitList(`--${given[0]}`, options[given[0]]!)
     config.priority_policy = given[1]
-    if (given[1] !== 'pinned_client' && options['pinned-ttl'] === undefined) delete config.priority_timeout
+    if (given[1] !== 'pinned_client' && options['pinned-ttl'] === undefined) {
+      delete config.priority_timeout
+    }
   }
-  if (options['pinned-ttl'] !== undefined && config.priority_policy !== 'pinned_client')
+
+  if (options['pinned-ttl'] !== undefined && config.priority_policy !== 'pinned_client') {
     throw new UsageError('--pinned-ttl needs --pinned-groups')
+  }
 }
 
 /**
@@ -142,14 +185,19 @@ export async function putConsumer(
   checkName('consumer', name)
   const needs = configNeeds(config, CONSUMER_FIELDS)
   await checkFeatures(api, needs)
+
   const saved = await sendConsumer(api, stream, {...config, name}, announcement, action)
   const info = await pauseUntilAsWanted(api, saved, config, action)
   const missing = ignored(needs, configNeeds(info.config, CONSUMER_FIELDS))
   if (missing.length === 0) return info
-  throw new CliError(`consumer ${stream} > ${name} was saved, but the server ignored ${missing.join(', ')}`, {
-    exitCode: ExitCode.Partial,
-    hint: 'the server is too old for this: update it, or omit it',
-  })
+
+  throw new CliError(
+    `consumer ${stream} > ${name} was saved, but the server ignored ${missing.join(', ')}`,
+    {
+      exitCode: ExitCode.Partial,
+      hint: 'the server is too old for this: update it, or omit it',
+    },
+  )
 }
 
 /** Pauses or resumes a consumer that existed, because servers ignore this field in updates. */
@@ -160,7 +208,9 @@ async function pauseUntilAsWanted(
   action?: 'create' | 'update',
 ): Promise<ConsumerInfo> {
   const isComplete = action === 'update' || !isZero(until)
-  const [wanted, present] = [until, info.config.pause_until].map((time) => (isZero(time) ? undefined : time))
+  const [wanted, present] = [until, info.config.pause_until].map((time) =>
+    isZero(time) ? undefined : time,
+  )
   if (!isComplete || sameValue(wanted, present, 'time')) return info
   await api.request(`CONSUMER.PAUSE.${info.stream_name}.${info.name}`, {pause_until: wanted})
   return consumerInfo(api, info.stream_name, info.name)
@@ -175,5 +225,8 @@ export function named(config: ConsumerConfig, name: string, ephemeral = false): 
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 
-/** A name in the format of the Go client. It is not a secret, and crypto would take 4 ms to load. */
-const randomName = () => Array.from({length: 8}, () => LETTERS[Math.floor(Math.random() * LETTERS.length)]).join('')
+/**
+ * A name in the format of the Go client. It is not a secret, and crypto would take 4 ms to load.
+ */
+const randomName = () =>
+  Array.from({length: 8}, () => LETTERS[Math.floor(Math.random() * LETTERS.length)]).join('')

@@ -33,14 +33,21 @@ const percent = Flags.custom<number>({
 export const editableFlags = {
   ...withFallbacks(
     {
-      backoff: Flags.string({options: ['linear', 'none'], summary: 'Backoff policy for redeliveries'}),
+      backoff: Flags.string({
+        options: ['linear', 'none'],
+        summary: 'Backoff policy for redeliveries',
+      }),
       'backoff-steps': count({summary: 'Number of steps of a linear backoff'}),
       'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
       'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
     },
     {'backoff-steps': '10', 'backoff-min': '1m', 'backoff-max': '20m'},
   ),
-  description: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: "Description of the consumer; '' removes it"}),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: "Description of the consumer; '' removes it",
+  }),
   filter: repeatable('SUBJECTS', 'Filter subjects: one, or a comma-separated list; > for all'),
   'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
   'max-deliver': unlimited({summary: 'Maximum number of deliveries of a message'}),
@@ -57,7 +64,9 @@ export const editableFlags = {
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
     meaning: 'the server default',
   }),
-  'inactive-threshold': nanoseconds({summary: 'Inactive threshold: delete the consumer when unused for this long'}),
+  'inactive-threshold': nanoseconds({
+    summary: 'Inactive threshold: delete the consumer when unused for this long',
+  }),
   replicas: count({summary: "Number of replicas; 0 to use the stream's"}),
   metadata: repeatable('KEY=VALUE', 'Metadata, replacing the existing metadata'),
 }
@@ -79,11 +88,15 @@ export const consumerFlags = {
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
   heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
-  'max-waiting': limit(0)({summary: 'Maximum number of waiting pull requests', meaning: 'the server default'}),
+  'max-waiting': limit(0)({
+    summary: 'Maximum number of waiting pull requests',
+    meaning: 'the server default',
+  }),
   pull: Flags.boolean({summary: 'Create a pull consumer'}),
   replay: Flags.string({
     options: ['instant', 'original'],
-    summary: 'Replay policy: deliver as fast as possible, or at the rate at which messages were stored',
+    summary:
+      'Replay policy: deliver as fast as possible, or at the rate at which messages were stored',
   }),
   memory: Flags.boolean({summary: 'Store the consumer state in memory'}),
   pause: text('UNTIL', 'Pause the consumer for a duration, or until a time'),
@@ -91,9 +104,17 @@ export const consumerFlags = {
     'GROUPS',
     'Priority groups with the policy pinned_client: one client at a time is served',
   ),
-  'pinned-ttl': nanoseconds({summary: 'Pinned TTL: pin another client when the pinned one is idle for this long'}),
-  'overflow-groups': repeatable('GROUPS', 'Priority groups with the policy overflow: served when enough is pending'),
-  'prioritized-groups': repeatable('GROUPS', 'Priority groups with the policy prioritized: served by priority'),
+  'pinned-ttl': nanoseconds({
+    summary: 'Pinned TTL: pin another client when the pinned one is idle for this long',
+  }),
+  'overflow-groups': repeatable(
+    'GROUPS',
+    'Priority groups with the policy overflow: served when enough is pending',
+  ),
+  'prioritized-groups': repeatable(
+    'GROUPS',
+    'Priority groups with the policy prioritized: served by priority',
+  ),
 }
 
 const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyIsNone})

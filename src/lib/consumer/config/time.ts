@@ -13,13 +13,21 @@ const POLICIES: Record<string, string> = {
   last_per_subject: 'last_per_subject',
 }
 
-/** Parses --deliver: a policy, a sequence, a time or an age. @throws UsageError */
+/**
+ * Parses --deliver: a policy, a sequence, a time or an age.
+ *
+ * @throws UsageError
+ */
 export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
   const policy = POLICIES[text]
   if (policy) return {deliver_policy: policy}
-  if (/^[1-9]\d*$/.test(text)) return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
+  if (/^[1-9]\d*$/.test(text)) {
+    return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
+  }
+
   const ago = parseDuration(text)
-  const start = ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
+  const start =
+    ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
   throw new UsageError(
     `--deliver: ${JSON.stringify(text)} is no place to start`,
@@ -27,10 +35,15 @@ export function startPolicy(text: string, now: Date): Partial<ConsumerConfig> {
   )
 }
 
-/** Parses the end of a pause: a duration or a time. @throws UsageError */
+/**
+ * Parses the end of a pause: a duration or a time.
+ *
+ * @throws UsageError
+ */
 export function pauseUntil(text: string, now: Date): Date {
   const ahead = parseDuration(text)
-  const until = ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(text)
+  const until =
+    ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(text)
   if (until) return until
   throw new UsageError(
     `${JSON.stringify(text)} is neither a duration nor a time to pause until`,

@@ -37,7 +37,8 @@ export class Consumers {
 
     const readOne = (consumer: string) => ifPermitted(ifFound(consumerInfo(api, name, consumer)))
     const index = new SubjectIndex<ConsumerInfo>()
-    for (const consumer of listing?.items ?? (await mapConcurrently([...names], CONCURRENCY, readOne))) {
+    for (const consumer of listing?.items ??
+      (await mapConcurrently([...names], CONCURRENCY, readOne))) {
       if (!consumer) continue
       const {filter_subject: one, filter_subjects: several} = consumer.config
       for (const filter of several?.length ? several : [one || '>']) index.add(filter, consumer)
@@ -62,12 +63,19 @@ export type OtherConsumer = {stream: string; consumer: string; messages: number}
 export function listOtherConsumers(copies: Copy[], consumers: Consumers): OtherConsumer[] {
   const others = new Map<string, OtherConsumer>()
   for (const {places, originals} of copies) {
-    const failed = originals.flatMap((one) => one.letters.map(({consumer}) => `${originKey(one)} ${consumer}`))
+    const failed = originals.flatMap((one) =>
+      one.letters.map(({consumer}) => `${originKey(one)} ${consumer}`),
+    )
     for (const place of places) {
       for (const {name} of consumers.find(place)) {
         const key = `${place.key} ${name}`
         if (failed.includes(key)) continue
-        const other = others.get(key) ?? {stream: place.stream.config.name, consumer: name, messages: 0}
+
+        const other = others.get(key) ?? {
+          stream: place.stream.config.name,
+          consumer: name,
+          messages: 0,
+        }
         other.messages++
         others.set(key, other)
       }

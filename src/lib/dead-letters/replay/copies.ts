@@ -7,7 +7,12 @@ import {type Letter, messageKey, type Warn} from '../letters.ts'
 import {readMessages} from '../messages.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
-import {findFirstPosition, type Original, type OriginalPosition, readOriginals} from './originals.ts'
+import {
+  findFirstPosition,
+  type Original,
+  type OriginalPosition,
+  readOriginals,
+} from './originals.ts'
 import type {CopyPlace, Places} from './places.ts'
 import {findPublishSubject} from './subjects.ts'
 
@@ -22,7 +27,10 @@ export type Copy = {
   size: number
   /** The streams that store it. The first one acknowledges it. */
   places: [CopyPlace, ...CopyPlace[]]
-  /** The same message in each stream in which a consumer gave up on it. The copy has the content of the first. */
+  /**
+   * The same message in each stream in which a consumer gave up on it. The copy has the content of
+   * the first.
+   */
   originals: [Original, ...Original[]]
   /** Whether it has the subject of --to. */
   isRedirected: boolean
@@ -30,19 +38,25 @@ export type Copy = {
 
 export const originKey = ({origin}: Original): string => streamKey(origin.api, origin.config.name)
 
-export const listLetters = ({originals}: Copy): Letter[] => originals.flatMap(({letters}) => letters)
+export const listLetters = ({originals}: Copy): Letter[] =>
+  originals.flatMap(({letters}) => letters)
 
-const reaches = (copy: Copy, original: Original) => copy.places.some(({key}) => key === originKey(original))
+const reaches = (copy: Copy, original: Original) =>
+  copy.places.some(({key}) => key === originKey(original))
 
 /**
- * The originals that must be deleted, because work queues and interest streams keep a message until it is acknowledged.
- * The other consumers of an interest stream still need it unless they get the copy.
+ * The originals that must be deleted, because work queues and interest streams keep a message until
+ * it is acknowledged. The other consumers of an interest stream still need it unless they get the
+ * copy.
  */
 export function listStuck(copy: Copy): Original[] {
   return copy.originals.filter((original) => {
     const {retention, deny_delete} = original.config
     if (deny_delete || original.held) return false
-    return retention === 'workqueue' || (retention === 'interest' && !copy.isRedirected && reaches(copy, original))
+    return (
+      retention === 'workqueue' ||
+      (retention === 'interest' && !copy.isRedirected && reaches(copy, original))
+    )
   })
 }
 
@@ -51,9 +65,14 @@ export function listStuck(copy: Copy): Original[] {
  *
  * @throws CliError if no stream would store a copy
  */
-export async function planCopies(places: Places, originals: Original[], to: string | undefined): Promise<Copy[]> {
+export async function planCopies(
+  places: Places,
+  originals: Original[],
+  to: string | undefined,
+): Promise<Copy[]> {
   const traced = await traceAll(places, originals, to)
   const copies = new Map<string, Copy[]>()
+
   // The copy for the first stream also reaches those that copy from it.
   for (const {original, first, id, key} of traced.sort((a, b) => a.steps - b.steps)) {
     const known = copies.get(key) ?? []
@@ -66,15 +85,26 @@ export async function planCopies(places: Places, originals: Original[], to: stri
     const subject = to ?? findPublishSubject(places.routes(original.origin), original, first)
     const [entry, ...others] = places.find(original.origin, subject)
     if (!entry) throw refuseSubject(subject, places.gaps)
+
     const size = original.copySize + Buffer.byteLength(id)
-    known.push({subject, id, size, places: [entry, ...others], originals: [original], isRedirected: to !== undefined})
+    known.push({
+      subject,
+      id,
+      size,
+      places: [entry, ...others],
+      originals: [original],
+      isRedirected: to !== undefined,
+    })
     copies.set(key, known)
   }
+
   return [...copies.values()].flat()
 }
 
 function refuseSubject(subject: string, gaps: string[]): Error {
-  if (gaps.length > 0) return refuse(`cannot tell which stream stores ${quote(subject)}`, gaps.join('; '))
+  if (gaps.length > 0) {
+    return refuse(`cannot tell which stream stores ${quote(subject)}`, gaps.join('; '))
+  }
   return refuse(
     `no stream stores ${quote(subject)}`,
     'create one with `nats stream add`, or choose another subject with --to',
@@ -94,24 +124,38 @@ function createId({sequence, time, subject}: OriginalPosition, to: string | unde
 }
 
 /**
- * Adds the letters that were not selected, but whose consumers receive one of the copies. Replaying these later would
- * deliver the message once more.
+ * Adds the letters that were not selected, but whose consumers receive one of the copies. Replaying
+ * these later would deliver the message once more.
  */
-export async function addOtherLetters(api: JetStreamApi, places: Places, copies: Copy[], all: Letter[], warn: Warn) {
+export async function addOtherLetters(
+  api: JetStreamApi,
+  places: Places,
+  copies: Copy[],
+  all: Letter[],
+  warn: Warn,
+) {
   const selected = copies.flatMap(listLetters)
   const messages = new Set(selected.map(messageKey))
   const domains = new Set(selected.map(({domain}) => domain))
   const shared = copies.filter((copy) => copy.places.length > 1)
-  const streams = new Set(shared.flatMap((copy) => copy.places.map(({stream}) => stream.config.name)))
+  const streams = new Set(
+    shared.flatMap((copy) => copy.places.map(({stream}) => stream.config.name)),
+  )
   const isSelected = new Set(selected)
+
   const others = all
     .filter((letter) => !isSelected.has(letter))
-    .filter((letter) => messages.has(messageKey(letter)) || (domains.has(letter.domain) && streams.has(letter.stream)))
+    .filter(
+      (letter) =>
+        messages.has(messageKey(letter)) ||
+        (domains.has(letter.domain) && streams.has(letter.stream)),
+    )
 
   const {originals} = await readOriginals(readMessages(api, others, warn))
   const byKey = groupBy(copies, ({id, originals: [{digest}]}) => `${id} ${digest}`)
   for (const {original, key} of await traceAll(places, originals, undefined)) {
-    const isSame = (one: Original) => originKey(one) === originKey(original) && one.sequence === original.sequence
+    const isSame = (one: Original) =>
+      originKey(one) === originKey(original) && one.sequence === original.sequence
     const copy = byKey.get(key)?.find((one) => one.originals.some(isSame) || reaches(one, original))
     if (!copy) continue
 

@@ -42,19 +42,32 @@ export type Original = OriginalPosition & {
 /** A letter whose message cannot be read. */
 export type Missing = {letter: Letter; problem: string}
 
-export const digestBody = (data: Uint8Array): string => createHash('sha256').update(data).digest('base64')
+export const digestBody = (data: Uint8Array): string =>
+  createHash('sha256').update(data).digest('base64')
 
-/** Reads messages without keeping their bodies. Returns also the letters whose messages cannot be read. */
+/**
+ * Reads messages without keeping their bodies. Returns also the letters whose messages cannot be
+ * read.
+ */
 export async function readOriginals(all: AsyncIterable<LetterWithMessage>) {
   const originals = new Map<string, Original>()
   const missing: Missing[] = []
   for await (const {letter, origin, message, held, problem} of all) {
     const known = originals.get(messageKey(letter))
-    if (!message) missing.push({letter, problem})
-    else if (known) known.letters.push(letter)
-    else
-      originals.set(messageKey(letter), {...describeMessage(origin.config, message), letters: [letter], origin, held})
+    if (!message) {
+      missing.push({letter, problem})
+    } else if (known) {
+      known.letters.push(letter)
+    } else {
+      originals.set(messageKey(letter), {
+        ...describeMessage(origin.config, message),
+        letters: [letter],
+        origin,
+        held,
+      })
+    }
   }
+
   return {originals: [...originals.values()], missing}
 }
 
@@ -71,7 +84,10 @@ function describeMessage(config: StreamConfig, stored: StreamMessage) {
   }
 }
 
-function toPosition(config: StreamConfig, {message, sequence, time}: StreamMessage): OriginalPosition {
+function toPosition(
+  config: StreamConfig,
+  {message, sequence, time}: StreamMessage,
+): OriginalPosition {
   const position = {config, sequence, subject: message.subject, time}
   if (config.mirror) return {...position, source: {stream: config.mirror.name, sequence}}
 
@@ -99,9 +115,15 @@ export async function findFirstPosition(routes: Routes, original: Original) {
 
     // That stream may have been created again.
     const stored = toStored(...toReceived(answer))
-    if (stored.time > first.time + CLOCK_MS || digestBody(stored.message.data) !== original.digest) break
+    if (
+      stored.time > first.time + CLOCK_MS ||
+      digestBody(stored.message.data) !== original.digest
+    ) {
+      break
+    }
     first = toPosition(config, stored)
     passed.add(stream)
   }
+
   return {first, steps: passed.size - 1}
 }

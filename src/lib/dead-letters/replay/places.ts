@@ -1,9 +1,17 @@
 import type {JetStreamApi} from '../../jetstream/api.ts'
-import {type Destination, listLocalSources, type Routes, readRoutes} from '../../jetstream/loss/routes.ts'
+import {
+  type Destination,
+  listLocalSources,
+  type Routes,
+  readRoutes,
+} from '../../jetstream/loss/routes.ts'
 import {groupBy} from '../group.ts'
 import {type LetterOrigin, streamKey} from '../origin.ts'
 
-/** A stream that stores a copy. `key` identifies the stream, `source` that from which it takes the copy. */
+/**
+ * A stream that stores a copy. `key` identifies the stream, `source` that from which it takes the
+ * copy.
+ */
 export type CopyPlace = Destination & {api: JetStreamApi; key: string; source?: string}
 
 /** The streams of our domain, and of those that dead letters come from. */
@@ -18,7 +26,9 @@ export class Places {
   static async read(api: JetStreamApi, origins: LetterOrigin[]): Promise<Places> {
     const domains = groupBy(new Set(origins), (origin) => origin.api.prefix)
     const reading = [...domains.values()].map((group) => {
-      const names = group.flatMap(({config}) => [config, ...listLocalSources(config)]).map(({name}) => name)
+      const names = group
+        .flatMap(({config}) => [config, ...listLocalSources(config)])
+        .map(({name}) => name)
       return readRoutes(group[0].api, [...new Set(names)])
     })
     if (domains.size > 0 && !domains.has(api.prefix)) reading.push(readRoutes(api))
@@ -40,21 +50,35 @@ export class Places {
     return routes
   }
 
-  /** The streams that store a subject. The first one acknowledges it, in the domain of `origin` if there is one. */
+  /**
+   * The streams that store a subject. The first one acknowledges it, in the domain of `origin` if
+   * there is one.
+   */
   find(origin: LetterOrigin, subject: string): CopyPlace[] {
     const cacheKey = `${origin.api.prefix} ${subject}`
     let places = this.cache.get(cacheKey)
     if (!places) {
       const domains = new Set([this.routes(origin), ...this.domains])
-      places = [...domains].flatMap((routes) => routes.find(subject).map((one) => toPlace(routes.api, one)))
+      places = [...domains].flatMap((routes) =>
+        routes.find(subject).map((one) => toPlace(routes.api, one)),
+      )
       this.cache.set(cacheKey, places)
     }
+
     return places
   }
 }
 
 function toPlace(api: JetStreamApi, destination: Destination): CopyPlace {
   const {config} = destination.stream
-  const source = listLocalSources(config).find(({name}) => name === destination.from?.stream.config.name)
-  return {...destination, api, key: streamKey(api, config.name), source: source && streamKey(api, source.name)}
+  const source = listLocalSources(config).find(
+    ({name}) => name === destination.from?.stream.config.name,
+  )
+
+  return {
+    ...destination,
+    api,
+    key: streamKey(api, config.name),
+    source: source && streamKey(api, source.name),
+  }
 }

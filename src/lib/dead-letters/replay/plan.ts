@@ -31,11 +31,16 @@ type Options = {
 const SHORT_AGE = 3600 * 1e9
 
 /**
- * Finds out where the copy of each message will be stored, who receives it and what it deletes. Changes nothing.
+ * Finds out where the copy of each message will be stored, who receives it and what it deletes.
+ * Changes nothing.
  *
  * @throws CliError if that is not known, or a message could be lost
  */
-export async function planReplay(api: JetStreamApi, originals: Original[], {all, to, warn}: Options): Promise<Plan> {
+export async function planReplay(
+  api: JetStreamApi,
+  originals: Original[],
+  {all, to, warn}: Options,
+): Promise<Plan> {
   if (to === undefined) checkNoValues(originals)
   const places = await Places.read(
     api,
@@ -73,18 +78,24 @@ export async function planReplay(api: JetStreamApi, originals: Original[], {all,
 
 function listWarnings(copies: Copy[], places: Places, consumers: Consumers): string[] {
   const warnings = new Set([
-    ...places.gaps.map((gap) => `Other streams may store the copies, too, and delete messages for them: ${gap}`),
+    ...places.gaps.map(
+      (gap) => `Other streams may store the copies, too, and delete messages for them: ${gap}`,
+    ),
     ...[...consumers.gaps.values()].map((gap) => `Other consumers may receive the copies: ${gap}`),
   ])
 
   const instructions = new Set(copies.flatMap(({originals}) => originals[0].instructions))
-  if (instructions.size > 0) warnings.add(`Omitting headers that instruct the server: ${[...instructions].join(', ')}`)
+  if (instructions.size > 0) {
+    warnings.add(`Omitting headers that instruct the server: ${[...instructions].join(', ')}`)
+  }
 
   let unreceived = 0
   for (const copy of copies) {
     const [entry] = copy.places
     const {name, retention, max_age: maxAge = 0} = entry.stream.config
-    const isReceived = copy.places.some((place) => consumers.gaps.has(place.key) || consumers.find(place).length > 0)
+    const isReceived = copy.places.some(
+      (place) => consumers.gaps.has(place.key) || consumers.find(place).length > 0,
+    )
     if (retention === 'workqueue' && !isReceived) unreceived++
 
     const leavesStream = listStuck(copy).some((original) => originKey(original) !== entry.key)
@@ -92,12 +103,17 @@ function listWarnings(copies: Copy[], places: Places, consumers: Consumers): str
       warnings.add(`${name} deletes the copies after ${span(maxAge)}`)
     }
   }
-  if (unreceived > 0) warnings.add(`No consumer receives ${counted(unreceived, 'message')} at present`)
+
+  if (unreceived > 0) {
+    warnings.add(`No consumer receives ${counted(unreceived, 'message')} at present`)
+  }
+
   return [...warnings]
 }
 
 /** The originals that a plan deletes from their streams. */
-export const listDeleted = ({copies, earlier}: Plan): Original[] => [...copies, ...earlier].flatMap(listStuck)
+export const listDeleted = ({copies, earlier}: Plan): Original[] =>
+  [...copies, ...earlier].flatMap(listStuck)
 
 /** @throws CliError (8) if a new plan does more than the one that the user has confirmed */
 export function checkAsConfirmed(confirmed: Plan, plan: Plan): void {

@@ -17,12 +17,15 @@ import {listDeleted, type Plan} from './plan.ts'
 import {readBack, readEnds} from './read-back.ts'
 
 /**
- * Letters are removed each time that this many messages are published, so a command that is killed leaves at most this
- * many.
+ * Letters are removed each time that this many messages are published, so a command that is killed
+ * leaves at most this many.
  */
 const CHUNK = 500
 const CHUNK_BYTES = 16 * 2 ** 20
-/** Exit codes of errors after a long wait. Publishing stops, because all other messages would take as long. */
+/**
+ * Exit codes of errors after a long wait. Publishing stops, because all other messages would take
+ * as long.
+ */
 const SLOW: number[] = [ExitCode.Unreachable, ExitCode.Timeout, ExitCode.NoResponders]
 
 const NOT_FOUND = 'the stream has acknowledged the copy, but does not have it'
@@ -43,7 +46,10 @@ export type Replayed = {
   left: {original: Original; problem: string}[]
   /** Whether messages may remain in HELD_STREAM. */
   isHolding: boolean
-  /** Why the command ended before it tried all messages: it was interrupted, or the connection did not come back. */
+  /**
+   * Why the command ended before it tried all messages: it was interrupted, or the connection did
+   * not come back.
+   */
   stopped?: unknown
 }
 
@@ -51,18 +57,28 @@ type Context = {announcement: Announcement; warn: Warn; interrupt: AbortSignal}
 type Item = Outgoing & {copy: Copy}
 
 /**
- * Publishes the copies of a plan, reads them back, and then deletes their originals and letters. Stops after a failure
- * that affects all messages.
+ * Publishes the copies of a plan, reads them back, and then deletes their originals and letters.
+ * Stops after a failure that affects all messages.
  *
  * @throws CliError (4) before anything is changed, if the user may not complete the work
  */
-export async function performReplay(api: JetStreamApi, plan: Plan, context: Context): Promise<Replayed> {
+export async function performReplay(
+  api: JetStreamApi,
+  plan: Plan,
+  context: Context,
+): Promise<Replayed> {
   await checkPermissions(api, plan, context.announcement)
   return new Replay(api, plan, context).run()
 }
 
-/** A copy that consumers have acknowledged leaves no trace, so a later run would publish it again. */
-async function checkPermissions(api: JetStreamApi, plan: Plan, announcement: Announcement): Promise<void> {
+/**
+ * A copy that consumers have acknowledged leaves no trace, so a later run would publish it again.
+ */
+async function checkPermissions(
+  api: JetStreamApi,
+  plan: Plan,
+  announcement: Announcement,
+): Promise<void> {
   const origins = new Set(listDeleted(plan).map(({origin}) => origin))
   const fleeting = plan.copies.filter((copy) => !isTraceable(copy))
   const stores = new Set(fleeting.flatMap(listLetters).map(({store}) => store))
@@ -112,7 +128,9 @@ class Replay {
       result.stopped = error
     }
 
-    const problem = result.stopped ? describeError(result.stopped).message : 'stopped after another failure'
+    const problem = result.stopped
+      ? describeError(result.stopped).message
+      : 'stopped after another failure'
     for (const copy of this.waiting) result.unresolved.set(copy, {published: 'no', problem})
     result.isHolding = [...result.unresolved.keys()].some(({originals}) =>
       originals.some((original) => original.held || this.held.has(original)),
@@ -120,7 +138,11 @@ class Replay {
     return result
   }
 
-  /** Reads messages again. Ends early after a failure. @throws Interrupted */
+  /**
+   * Reads messages again. Ends early after a failure.
+   *
+   * @throws Interrupted
+   */
   private async *readChunks<T>(
     items: T[],
     toOriginal: (item: T) => Original,
@@ -131,6 +153,7 @@ class Replay {
     let bytes = 0
     let left = byLetter.size
     if (this.hasFailed) return
+
     for await (const found of readMessages(this.api, [...byLetter.keys()], warn)) {
       const item = byLetter.get(found.letter)
       if (item) chunk.push([item, found])
@@ -146,19 +169,30 @@ class Replay {
     }
   }
 
-  /** Moves the originals that fill their streams to HELD_STREAM. @throws CliError unless all of them are moved */
+  /**
+   * Moves the originals that fill their streams to HELD_STREAM.
+   *
+   * @throws CliError unless all of them are moved
+   */
   private async makeRoom(): Promise<void> {
     const [first] = this.plan.inTheWay
     if (!first || this.hasFailed) return
+
     const stream = new HeldMessages(this.api, await findDomain(this.api))
     await stream.prepare(first.origin, this.context.announcement)
     await checkMayRemove(this.api, HELD_STREAM, this.context.announcement)
 
-    const move = async ([original, {letter, message, held, problem}]: [Original, LetterWithMessage]) => {
-      if (!message) throw new CliError(`cannot read message ${letter.sequence} of ${letter.stream}: ${problem}`)
+    const move = async ([original, {letter, message, held, problem}]: [
+      Original,
+      LetterWithMessage,
+    ]) => {
+      if (!message) {
+        throw new CliError(`cannot read message ${letter.sequence} of ${letter.stream}: ${problem}`)
+      }
       this.held.set(original, held ?? (await stream.add(letter, message)))
       await this.removeOriginal(original)
     }
+
     for await (const chunk of this.readChunks(this.plan.inTheWay, (original) => original)) {
       const outcomes = await Promise.allSettled(chunk.map(move))
       for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
@@ -200,7 +234,10 @@ class Replay {
         unresolved.delete(copy)
       },
       onRefused: ({copy}, error) => {
-        unresolved.set(copy, {published: isRefused(error) ? 'no' : 'unknown', problem: error.message})
+        unresolved.set(copy, {
+          published: isRefused(error) ? 'no' : 'unknown',
+          problem: error.message,
+        })
         this.hasFailed ||= SLOW.includes(error.exitCode)
       },
     })
@@ -213,6 +250,7 @@ class Replay {
           unresolved.set(copy, {published: 'no', problem})
           continue
         }
+
         const {headers, data} = message.message
         unresolved.set(copy, {published: 'unknown', problem: 'no stream has acknowledged the copy'})
         publisher.send({subject: copy.subject, headers: copyHeaders(headers, copy.id), data, copy})
@@ -224,6 +262,7 @@ class Replay {
     } finally {
       publisher.close()
     }
+
     return acks
   }
 
@@ -245,15 +284,18 @@ class Replay {
         await this.removeOriginal(original)
       } catch (error) {
         if (isTraceable(copy)) throw error
-        // A later run might not find the copy, and would publish the message again if it had a letter.
+        // A later run might not find the copy, and would publish the message again if it had a
+        // letter.
         this.result.left.push({original, problem: describeError(error).message})
         this.hasFailed = true
       }
     }
+
     for (const original of copy.originals) {
       const held = original.held ?? this.held.get(original)
       if (held) await removeMessage(held, this.context.announcement)
     }
+
     for (const {store, id} of listLetters(copy)) {
       await removeMessage({api: this.api, stream: store, sequence: id}, this.context.announcement)
       this.result.letters++
@@ -267,7 +309,10 @@ class Replay {
   }
 }
 
-/** Whether a message is certainly not stored. A subscriber that is no stream can answer before the stream does. */
+/**
+ * Whether a message is certainly not stored. A subscriber that is no stream can answer before the
+ * stream does.
+ */
 function isRefused(error: CliError): boolean {
   if (error instanceof UnknownOutcomeError) return false
   return error instanceof ApiError || error.exitCode !== ExitCode.Failed

@@ -34,7 +34,10 @@ export type ReplayResult = {
   originals_deleted: number
   /** Consumers that receive copies of messages that they have not given up on. */
   other_consumers: OtherConsumer[]
-  /** Older messages that the limits of streams delete for the planned copies; the maximum if `estimated`. */
+  /**
+   * Older messages that the limits of streams delete for the planned copies; the maximum if
+   * `estimated`.
+   */
   deleted_by_limits: {stream: string; messages: Integer; estimated: boolean}[]
   /** The dead letters that remain. */
   remaining: RemainingLetter[]
@@ -43,9 +46,15 @@ export type ReplayResult = {
 /** @param replayed absent if nothing was done */
 export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): ReplayResult {
   const {copies, earlier, refused, others, losses} = plan
-  const unread = missing.map(({letter: {id, store}, problem}) => ({id, store, published: 'no' as const, problem}))
-  const unresolved = [...listRefused(plan), ...(replayed?.unresolved ?? [])].flatMap(([copy, outcome]) =>
-    listLetters(copy).map(({id, store}) => ({id, store, ...outcome})),
+  const unread = missing.map(({letter: {id, store}, problem}) => ({
+    id,
+    store,
+    published: 'no' as const,
+    problem,
+  }))
+
+  const unresolved = [...listRefused(plan), ...(replayed?.unresolved ?? [])].flatMap(
+    ([copy, outcome]) => listLetters(copy).map(({id, store}) => ({id, store, ...outcome})),
   )
   return {
     planned: copies.length + earlier.length + refused.size,
@@ -100,7 +109,11 @@ export function describeLoss({stream, loss, limits}: Effect): string {
   return `${messages} from ${stream.config.name} (${limits.join(', ')})`
 }
 
-/** `IDs 1 2 3`. @param hasStores whether several streams keep dead letters, each with its own IDs */
+/**
+ * `IDs 1 2 3`.
+ *
+ * @param hasStores whether several streams keep dead letters, each with its own IDs
+ */
 function describeIds(letters: Letter[], hasStores: boolean): string {
   const parts = [...groupBy(letters, ({store}) => store)].map(
     ([store, own]) => `${listNumbers(own.map(({id}) => id))}${hasStores ? ` in ${store}` : ''}`,
@@ -111,11 +124,15 @@ function describeIds(letters: Letter[], hasStores: boolean): string {
 const OUTCOMES = {
   no: (count: number) => `${counted(count, 'message')} not published`,
   unknown: (count: number) => `${counted(count, 'message')} possibly published`,
-  yes: (count: number) => `${counted(count, 'published message')} not removed from the dead letters`,
+  yes: (count: number) =>
+    `${counted(count, 'published message')} not removed from the dead letters`,
 }
 
 /** A line for each problem, with the IDs of its letters. */
-export function describeUnresolved(unresolved: Iterable<[Copy, Unresolved]>, hasStores: boolean): string[] {
+export function describeUnresolved(
+  unresolved: Iterable<[Copy, Unresolved]>,
+  hasStores: boolean,
+): string[] {
   const groups = groupBy(unresolved, ([, {published, problem}]) => `${published} ${problem}`)
   return [...groups.values()].map((group) => {
     const [[, {published, problem}]] = group
@@ -128,9 +145,13 @@ export function describeUnresolved(unresolved: Iterable<[Copy, Unresolved]>, has
 export function warnOfLeftovers({left, isHolding}: Replayed, warn: Warn): void {
   for (const [name, group] of groupBy(left, ({original}) => original.config.name)) {
     const sequences = listNumbers(group.map(({original}) => original.sequence))
-    warn(`${counted(group.length, 'original')} not deleted from ${name}: ${group[0].problem} (sequences ${sequences})`)
+    warn(
+      `${counted(group.length, 'original')} not deleted from ${name}: ${group[0].problem} (sequences ${sequences})`,
+    )
   }
-  if (isHolding) warn(`Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`)
+  if (isHolding) {
+    warn(`Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`)
+  }
 }
 
 /** The problem of each message. Several letters can be about the same one. */
@@ -138,23 +159,34 @@ export const listProblems = (missing: Missing[]): string[] => [
   ...new Map(missing.map(({letter, problem}) => [messageKey(letter), problem])).values(),
 ]
 
-const DROP_PUBLISHED = 'their messages were published: run the command again when the cause is fixed, or drop these IDs'
+const DROP_PUBLISHED =
+  'their messages were published: run the command again when the cause is fixed, or drop these IDs'
 const CHECK_UNKNOWN =
   'drop these IDs with --messages if the messages were processed, otherwise run the command again later'
 const DELETE_ORIGINALS = 'their copies were published: delete them with `nats stream rmm`'
-const DROP_MISSING = "delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
+const DROP_MISSING =
+  "delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
 const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
 
 /** @throws CliError (9) if something is left to do */
-export function checkComplete({refused}: Plan, {unresolved, left}: Replayed, missing: Missing[], result: object): void {
+export function checkComplete(
+  {refused}: Plan,
+  {unresolved, left}: Replayed,
+  missing: Missing[],
+  result: object,
+): void {
   const outcomes = [...unresolved.values()]
   const problems = listProblems(missing)
-  const fail = (message: string, hint: string) => new CliError(message, {exitCode: ExitCode.Partial, hint, result})
-  const count = (published: Unresolved['published']) => outcomes.filter((one) => one.published === published).length
+  const fail = (message: string, hint: string) =>
+    new CliError(message, {exitCode: ExitCode.Partial, hint, result})
+  const count = (published: Unresolved['published']) =>
+    outcomes.filter((one) => one.published === published).length
 
   if (count('unknown') > 0) throw fail(OUTCOMES.unknown(count('unknown')), CHECK_UNKNOWN)
   if (count('yes') > 0) throw fail('some dead letters remain', DROP_PUBLISHED)
   if (left.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
   const unpublished = count('no') + refused.size + problems.length
-  if (unpublished > 0) throw fail(OUTCOMES.no(unpublished), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
+  if (unpublished > 0) {
+    throw fail(OUTCOMES.no(unpublished), problems.every(isStored) ? TRY_AGAIN : DROP_MISSING)
+  }
 }

@@ -14,7 +14,10 @@ import {type Copy, originKey} from './copies.ts'
 import {digestBody} from './originals.ts'
 import type {CopyPlace} from './places.ts'
 
-/** How many of the newest messages are searched with a consumer, and with a request for each. Both take seconds. */
+/**
+ * How many of the newest messages are searched with a consumer, and with a request for each. Both
+ * take seconds.
+ */
 const MAX_READ = 1_000_000
 const MAX_REQUESTED = 100_000
 const REQUESTS = 100
@@ -30,8 +33,8 @@ export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolea
 }
 
 /**
- * Finds the copies that an earlier run has published without deleting their letters. Streams recognize a message ID
- * only within their duplicate window.
+ * Finds the copies that an earlier run has published without deleting their letters. Streams
+ * recognize a message ID only within their duplicate window.
  */
 export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set<Copy>> {
   const all = copies.flatMap((copy) => {
@@ -50,10 +53,13 @@ export async function findEarlierCopies(copies: Copy[], warn: Warn): Promise<Set
     const most = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
     const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
     if (from > first) {
-      warn(`Looking for copies of earlier runs only in the newest ${counted(most, 'message')} of ${config.name}`)
+      warn(
+        `Looking for copies of earlier runs only in the newest ${counted(most, 'message')} of ${config.name}`,
+      )
     }
     for (const copy of await searchStream(wanted, {from, to: state.last_seq}, warn)) found.add(copy)
   }
+
   return found
 }
 
@@ -66,12 +72,22 @@ function findLowestSequence({copy, place}: WantedCopy): Integer {
 const findEarliestTime = (wanted: WantedCopy[]) =>
   wanted.reduce((time, {copy}) => Math.min(time, copy.originals[0].time - CLOCK_MS), Infinity)
 
-/** Finds copies in a part of a stream. @param wanted all for the same stream */
-export async function searchStream(wanted: [WantedCopy, ...WantedCopy[]], range: Range, warn: Warn): Promise<Copy[]> {
+/**
+ * Finds copies in a part of a stream.
+ *
+ * @param wanted all for the same stream
+ */
+export async function searchStream(
+  wanted: [WantedCopy, ...WantedCopy[]],
+  range: Range,
+  warn: Warn,
+): Promise<Copy[]> {
   if (range.from > range.to) return []
+
   const [{place}] = wanted
   const byId = groupBy(wanted, ({copy}) => copy.id)
   const filter = commonPattern(new Set(wanted.map((one) => one.place.subject)))
+
   const found: Copy[] = []
   const check = (stored: StoredMessage | undefined) => {
     const candidates = stored ? byId.get(getMessageId(toMessage(stored)) ?? '') : undefined
@@ -86,17 +102,32 @@ export async function searchStream(wanted: [WantedCopy, ...WantedCopy[]], range:
 
   const sequences: Integer[] = []
   const message: Receiver['message'] = ({headers}, {sequence}) => {
-    if (headers.includes('dead-letter:') && byId.has(getMessageId({headers: decodeHeaders(headers)}) ?? '')) {
+    if (
+      headers.includes('dead-letter:') &&
+      byId.has(getMessageId({headers: decodeHeaders(headers)}) ?? '')
+    ) {
       sequences.push(sequence)
     }
   }
-  const slice = {stream: name, subjects: [filter], start: {sequence: range.from}, end: range.to, headersOnly: true}
+
+  const slice = {
+    stream: name,
+    subjects: [filter],
+    start: {sequence: range.from},
+    end: range.to,
+    headersOnly: true,
+  }
   await readSlice(place.api, slice, {message}, {warn})
-  await forEachConcurrently(sequences, REQUESTS, async (seq) => check(await getMessage(place.api, name, {seq})))
+  await forEachConcurrently(sequences, REQUESTS, async (seq) =>
+    check(await getMessage(place.api, name, {seq})),
+  )
   return found
 }
 
-/** Reads messages without a consumer. The closer they are to each other, the more are requested at a time. */
+/**
+ * Reads messages without a consumer. The closer they are to each other, the more are requested at a
+ * time.
+ */
 async function requestEach(
   {api, stream}: CopyPlace,
   filter: string,
@@ -109,7 +140,9 @@ async function requestEach(
     const answers = await Promise.all(
       sequences.map((seq) => getMessage(api, stream.config.name, {seq, next_by_subj: filter})),
     )
-    const messages = new Map(answers.filter((stored) => stored !== undefined).map((stored) => [stored.seq, stored]))
+    const messages = new Map(
+      answers.filter((stored) => stored !== undefined).map((stored) => [stored.seq, stored]),
+    )
     for (const stored of messages.values()) take(stored)
 
     const last = answers.at(-1)

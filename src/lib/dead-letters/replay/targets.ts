@@ -17,31 +17,43 @@ const OTHER_SUBJECT = 'choose another subject with --to'
 
 /** @throws CliError if one of the messages is a value, which its copy would replace or change */
 export function checkNoValues(originals: Original[]): void {
-  const value = originals.find(({config}) => isSystemStream(config.name) || config.allow_msg_counter)
+  const value = originals.find(
+    ({config}) => isSystemStream(config.name) || config.allow_msg_counter,
+  )
   if (!value) return
-  throw new CliError(`${value.config.name} stores values: publishing old ones again would change them`, {
-    hint: 'select other messages, or publish these to another subject with --to',
-  })
+
+  throw new CliError(
+    `${value.config.name} stores values: publishing old ones again would change them`,
+    {
+      hint: 'select other messages, or publish these to another subject with --to',
+    },
+  )
 }
 
 /**
- * The streams that must store a copy: the one that acknowledges it, those of the consumers that gave up, and those that
- * take it out of one of these by a mirror or source.
+ * The streams that must store a copy: the one that acknowledges it, those of the consumers that
+ * gave up, and those that take it out of one of these by a mirror or source.
  */
 export function listEssential(copy: Copy, consumers: Consumers): CopyPlace[] {
   const failed = copy.isRedirected ? [] : copy.originals.map(originKey)
   const essential = new Set(copy.places.filter((place, i) => i === 0 || failed.includes(place.key)))
   for (const place of essential) {
     const {retention} = place.stream.config
-    const passesOn = retention === 'workqueue' || (retention === 'interest' && consumers.find(place).length === 0)
+    const passesOn =
+      retention === 'workqueue' || (retention === 'interest' && consumers.find(place).length === 0)
     if (passesOn) for (const next of listFollowers(copy, place)) essential.add(next)
   }
+
   return [...essential]
 }
 
-const listFollowers = ({places}: Copy, {key}: CopyPlace) => places.filter(({source}) => source === key)
+const listFollowers = ({places}: Copy, {key}: CopyPlace) =>
+  places.filter(({source}) => source === key)
 
-/** @throws CliError if a stream would not keep a copy, or would take it for something other than a message */
+/**
+ * @throws CliError if a stream would not keep a copy, or would take it for something other than a
+ *   message
+ */
 export async function checkTargets(copies: Copy[], consumers: Consumers): Promise<void> {
   for (const copy of copies) {
     checkEntry(copy.places[0])
@@ -69,7 +81,10 @@ function checkEntry({stream: {config}}: CopyPlace): void {
 function checkKeeps(copy: Copy, place: CopyPlace, consumers: Consumers): void {
   const {config} = place.stream
   if (hasWildcard(place.subject)) {
-    throw refuse(`the subject transform of stream ${config.name} has no predictable result`, OTHER_SUBJECT)
+    throw refuse(
+      `the subject transform of stream ${config.name} has no predictable result`,
+      OTHER_SUBJECT,
+    )
   }
 
   // If consumers are unknown, reading the copy back shows whether it is kept.
@@ -87,7 +102,10 @@ function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
   return forEachConcurrently(scheduling, 100, async ({api, stream: {config}, subject}) => {
     const last = await getMessage(api, config.name, {last_by_subj: subject})
     if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule')) {
-      throw refuse(`a message on ${quote(subject)} would end the schedule in stream ${config.name}`, OTHER_SUBJECT)
+      throw refuse(
+        `a message on ${quote(subject)} would end the schedule in stream ${config.name}`,
+        OTHER_SUBJECT,
+      )
     }
   })
 }
@@ -95,7 +113,9 @@ function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
 /** Why a server would refuse a copy, whatever else is published. */
 export function findRefusal(copy: Copy, consumers: Consumers): string | undefined {
   const maxPayload = copy.places[0].api.connection.info?.max_payload ?? Infinity
-  if (copy.size > maxPayload) return `maximum payload exceeded: with its ID, a copy has more than ${bytes(maxPayload)}`
+  if (copy.size > maxPayload) {
+    return `maximum payload exceeded: with its ID, a copy has more than ${bytes(maxPayload)}`
+  }
 
   for (const {stream, addedBytes} of listEssential(copy, consumers)) {
     const {name, sealed, max_msg_size: maxSize = -1} = stream.config

@@ -34,7 +34,10 @@ export const describeCheck = ({
   name,
   description,
   configuration: Object.fromEntries(
-    Object.entries(configuration).map(([key, setting]) => [key, {key, check: code, unit: '', ...setting}]),
+    Object.entries(configuration).map(([key, setting]) => [
+      key,
+      {key, check: code, unit: '', ...setting},
+    ]),
   ),
 })
 
@@ -42,7 +45,10 @@ type Result = {
   check: CheckInfo
   outcome: number
   outcome_string: string
-  /** The first problems, and the number of others; or the reason why an archive could not be checked. */
+  /**
+   * The first problems, and the number of others; or the reason why an archive could not be
+   * checked.
+   */
   examples: {examples?: string[]; more?: number}
 }
 
@@ -62,7 +68,12 @@ export type Analysis = {
 }
 
 /** @param skip codes of checks, and names of suites */
-export function analyze(facts: AuditFacts, metadata: Metadata, skip: string[], maxExamples: number): Analysis {
+export function analyze(
+  facts: AuditFacts,
+  metadata: Metadata,
+  skip: string[],
+  maxExamples: number,
+): Analysis {
   const checks = CHECKS.map((check): Result => {
     const isSkipped = skip.includes(check.code) || skip.includes(check.suite)
     const [outcome, examples]: Checked = isSkipped ? ['SKIP', []] : run(check, facts)
@@ -87,16 +98,24 @@ export function analyze(facts: AuditFacts, metadata: Metadata, skip: string[], m
 
 type Checked = [outcome: Outcome, examples: string[]]
 
-function run({configuration = {}, reads = 'variables of servers', ...check}: AuditCheck, facts: AuditFacts): Checked {
+function run(
+  {configuration = {}, reads = 'variables of servers', ...check}: AuditCheck,
+  facts: AuditFacts,
+): Checked {
   if (!facts.parts.has(reads)) return ['SKIP', [`the archive has no ${reads}`]]
+
   const values = Object.entries(configuration).map(([name, {default: value, unit}]) => [
     name,
     unit === '%' ? value / 100 : value,
   ])
   const problems = check.find(facts, Object.fromEntries(values))
   if (problems.length === 0) return ['PASS', []]
+
   const worst = problems.some(({severity}) => severity === 'critical') ? 'FAIL' : 'WARN'
-  return [check.outcome ?? worst, problems.map(({object, evidence}) => (evidence ? `${object}: ${evidence}` : object))]
+  return [
+    check.outcome ?? worst,
+    problems.map(({object, evidence}) => (evidence ? `${object}: ${evidence}` : object)),
+  ]
 }
 
 function firstOf({examples = [], more = 0}: Result['examples'], max: number): Result['examples'] {
@@ -106,8 +125,14 @@ function firstOf({examples = [], more = 0}: Result['examples'], max: number): Re
 }
 
 function outcomesOf(checks: Result[]): Analysis['outcomes'] {
-  const countOf = (outcome: Outcome) => checks.filter(({outcome_string: own}) => own === outcome).length
-  return {FAIL: countOf('FAIL'), PASS: countOf('PASS'), SKIP: countOf('SKIP'), WARN: countOf('WARN')}
+  const countOf = (outcome: Outcome) =>
+    checks.filter(({outcome_string: own}) => own === outcome).length
+  return {
+    FAIL: countOf('FAIL'),
+    PASS: countOf('PASS'),
+    SKIP: countOf('SKIP'),
+    WARN: countOf('WARN'),
+  }
 }
 
 const CHECK: CheckInfo = {code: '', suite: '', name: '', description: '', configuration: {}}
@@ -121,13 +146,22 @@ const ANALYSIS = {
   checks: [RESULT],
 }
 
-/** Reads a report that this program or the Go client saved. @throws CliError for other files */
+/**
+ * Reads a report that this program or the Go client saved.
+ *
+ * @throws CliError for other files
+ */
 export function parseAnalysis(text: string, file: string, maxExamples: number): Analysis {
   const saved = parseDocument(quote(file), text)
-  if (!isObject(saved) || saved.type !== TYPE)
+  if (!isObject(saved) || saved.type !== TYPE) {
     throw new CliError(`${quote(file)} is no report that \`nats audit analyze --save\` wrote`)
+  }
+
   const analysis = conform(saved, ANALYSIS)
-  const checks = analysis.checks.map((result) => ({...result, examples: firstOf(result.examples, maxExamples)}))
+  const checks = analysis.checks.map((result) => ({
+    ...result,
+    examples: firstOf(result.examples, maxExamples),
+  }))
   return {...analysis, checks, outcomes: outcomesOf(checks)}
 }
 
@@ -140,7 +174,9 @@ function linesOf({examples, more}: Result['examples']): string[] {
 export async function renderAnalysis(name: string, analysis: Analysis): Promise<Text> {
   const {red, green} = await styles()
   const {metadata, checks} = analysis
-  const paint = (outcome: string) => (outcome === 'PASS' ? green(outcome) : outcome === 'FAIL' ? red(outcome) : outcome)
+  const paint = (outcome: string) =>
+    outcome === 'PASS' ? green(outcome) : outcome === 'FAIL' ? red(outcome) : outcome
+
   const results = checks.flatMap(({check, outcome_string: outcome, examples}) => {
     const found = linesOf(examples).map((line) => ` - ${line}`)
     return [
@@ -149,6 +185,7 @@ export async function renderAnalysis(name: string, analysis: Analysis): Promise<
       ...(found.length > 0 ? [''] : []),
     ]
   })
+
   const summary = renderRecord('Report Summary', [
     {
       title: 'Archive Information',
@@ -160,8 +197,12 @@ export async function renderAnalysis(name: string, analysis: Analysis): Promise<
         ['Missing', metadata.complete ? undefined : metadata.problems.map(describeProblem)],
       ],
     },
-    {title: 'Summary of Checks', rows: ORDER.map((outcome) => [outcome, analysis.outcomes[outcome]])},
+    {
+      title: 'Summary of Checks',
+      rows: ORDER.map((outcome) => [outcome, analysis.outcomes[outcome]]),
+    },
   ])
+
   const head = `NATS Audit Report "${name}" captured at ${localTime(metadata.capture_timestamp)}\n`
   return join([head, ...results, ...(results.at(-1) === '' ? [] : ['']), summary], '\n')
 }
@@ -174,6 +215,7 @@ export function renderMarkdown(analysis: Analysis): string {
   const {connect_url: url, user_name: user, capture_timestamp: captured} = metadata
   const suites = [...new Set(checks.map(({check}) => check.suite))]
   const problems = metadata.problems.map((problem) => `- ${cell(describeProblem(problem))}`)
+
   return [
     `# NATS Audit Report produced ${localTime(time)}`,
     '',

@@ -12,14 +12,17 @@ import {renameFile} from '../../os/platform.ts'
 import type {Answer, ServerInfo} from '../../system/answer.ts'
 import {toFolderName, UNCLUSTERED} from '../../system/archive-format.ts'
 
-/** The object that a file describes: a server, an account on a server, or a server's replica of a stream. */
+/**
+ * The object that a file describes: a server, an account on a server, or a server's replica of a
+ * stream.
+ */
 type About = {server: Pick<ServerInfo, 'name' | 'cluster'>; account?: string; stream?: string}
 
 type Tag = {Name: string; Value: string}
 
 /**
- * Writes an archive that the Go client can read. The data goes to a hidden file first, which replaces an existing
- * archive only when it is complete.
+ * Writes an archive that the Go client can read. The data goes to a hidden file first, which
+ * replaces an existing archive only when it is complete.
  */
 export class ArchiveFile {
   private readonly path: string
@@ -31,7 +34,10 @@ export class ArchiveFile {
   private readonly counts = new Map<string, number>()
   private isOver = false
   private failure: Error | undefined
-  /** Removes the hidden file when the process exits, because a signal ends it without running `finally`. */
+  /**
+   * Removes the hidden file when the process exits, because a signal ends it without running
+   * `finally`.
+   */
   private readonly abandon = () => rmSync(this.draft, {force: true})
   private readonly fail = (cause: Error): never => {
     throw new CliError(`cannot write ${quote(this.path)}: ${cause.message}`, {cause})
@@ -40,8 +46,10 @@ export class ArchiveFile {
   /** @throws CliError when no file can be written there */
   constructor(path: string) {
     this.path = followLink(path)
-    if (lstatSync(this.path, {throwIfNoEntry: false})?.isFile() === false)
+    if (lstatSync(this.path, {throwIfNoEntry: false})?.isFile() === false) {
       throw new CliError(`cannot write ${quote(path)}: it exists and is not a file`)
+    }
+
     this.draft = join(dirname(this.path), `.${basename(this.path)}.${crypto.randomUUID()}`)
     let fd: number
     try {
@@ -49,6 +57,7 @@ export class ArchiveFile {
     } catch (error) {
       throw this.fail(error as Error)
     }
+
     process.once('exit', this.abandon)
     this.written = pipeline(this.zip.outputStream, createWriteStream(this.draft, {fd}))
     this.written.catch((error) => {
@@ -62,13 +71,21 @@ export class ArchiveFile {
     const folder = folderOf(type, about)
     const count = (this.counts.get(folder) ?? 0) + 1
     this.counts.set(folder, count)
-    return this.add(`${folder}/${String(count).padStart(4, '0')}.json`, tagsOf(about, {artifact_type: type}), text)
+    return this.add(
+      `${folder}/${String(count).padStart(4, '0')}.json`,
+      tagsOf(about, {artifact_type: type}),
+      text,
+    )
   }
 
   /** Adds a profile of a server, such as `goroutine_1`. */
   addProfile(profile: string, {server}: About, content: Buffer): Promise<void> {
     const path = `profiles/${clusterOf(server)}/${toFolderName(server.name)}__${profile}.prof`
-    return this.add(path, tagsOf({server}, {artifact_type: 'profile', profile_name: profile}), content)
+    return this.add(
+      path,
+      tagsOf({server}, {artifact_type: 'profile', profile_name: profile}),
+      content,
+    )
   }
 
   /** Adds a file about the whole archive, such as `audit_gather_log.log`. */
@@ -79,11 +96,13 @@ export class ArchiveFile {
   private async add(name: string, tags: Tag[], content: string | Buffer): Promise<void> {
     // An answer can arrive after an interruption.
     if (this.isOver) return
+
     if (this.failure) this.fail(this.failure)
     const path = `capture/${name}`
     this.manifest[path] = tags
     const source = Readable.from([Buffer.from(content)])
     this.sources.add(source)
+
     const read = finished(source)
     // The library keeps this function until the end, so the function must not keep the content.
     let held: Readable | undefined = source
@@ -101,6 +120,7 @@ export class ArchiveFile {
     this.isOver = true
     this.zip.end()
     await this.written.catch(this.fail)
+
     const {size: bytes} = statSync(this.draft)
     renameFile(this.draft, this.path)
     process.removeListener('exit', this.abandon)
@@ -111,7 +131,8 @@ export class ArchiveFile {
 const clusterOf = ({cluster}: About['server']) => toFolderName(cluster) || UNCLUSTERED
 
 function folderOf(type: string, {server, account, stream}: About): string {
-  const [cluster, name] = [clusterOf(server), toFolderName(server.name)]
+  const cluster = clusterOf(server)
+  const name = toFolderName(server.name)
   if (account === undefined) return `clusters/${cluster}/${name}/${type}`
   const own = `accounts/${toFolderName(account)}`
   const replicas = stream === undefined ? 'servers' : `streams/${toFolderName(stream)}/replicas`
@@ -119,11 +140,28 @@ function folderOf(type: string, {server, account, stream}: About): string {
 }
 
 function tagsOf({server, account, stream}: About, more: {[name: string]: string}): Tag[] {
-  const tags = {account, server: server.name, cluster: server.cluster || UNCLUSTERED, stream, ...more}
-  return Object.entries(tags).flatMap(([Name, Value]) => (Value === undefined ? [] : [{Name, Value}]))
+  const tags = {
+    account,
+    server: server.name,
+    cluster: server.cluster || UNCLUSTERED,
+    stream,
+    ...more,
+  }
+  return Object.entries(tags).flatMap(([Name, Value]) =>
+    Value === undefined ? [] : [{Name, Value}],
+  )
 }
 
-const TIMES = ['start', 'now', 'uptime', 'idle', 'rtt', 'last_activity', 'tls_cert_not_after', 'write_timeout']
+const TIMES = [
+  'start',
+  'now',
+  'uptime',
+  'idle',
+  'rtt',
+  'last_activity',
+  'tls_cert_not_after',
+  'write_timeout',
+]
 const ADDRESSES = [
   'host',
   'addr',
@@ -137,8 +175,8 @@ const ADDRESSES = [
 ]
 
 /**
- * The names of the texts to keep, by the object that contains them. Other texts may name an account, user, stream or
- * subject, also in newer servers.
+ * The names of the texts to keep, by the object that contains them. Other texts may name an
+ * account, user, stream or subject, also in newer servers.
  */
 const KEPT: {[object: string]: string[]} = {
   server: ['name', 'host', 'id', 'cluster', 'domain', 'ver', 'tags', 'time'],
@@ -170,7 +208,17 @@ const KEPT: {[object: string]: string[]} = {
   meta_cluster: ['name', 'leader', 'peer'],
   replicas: ['name', 'peer'],
   routes: ['remote_id', 'remote_name', 'compression', ...ADDRESSES, ...TIMES],
-  connection: ['name', 'kind', 'type', 'lang', 'version', 'tls_version', 'tls_cipher_suite', ...ADDRESSES, ...TIMES],
+  connection: [
+    'name',
+    'kind',
+    'type',
+    'lang',
+    'version',
+    'tls_version',
+    'tls_cipher_suite',
+    ...ADDRESSES,
+    ...TIMES,
+  ],
 }
 
 /** The text of an answer without the names of accounts, users, streams and subjects. */
@@ -181,10 +229,14 @@ export function withoutNames({text}: Answer): string {
       // Servers quote the names in their errors.
       return field === 'error' ? value.replace(/'[^']*'|"[^"]*"/g, "'…'") : value
     }
-    if (Array.isArray(value))
+
+    if (Array.isArray(value)) {
       return value.map((item) => strip(item, object, field)).filter((item) => item !== undefined)
+    }
     if (!isObject(value)) return value
-    return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, strip(inner, field, name)]))
+    return Object.fromEntries(
+      Object.entries(value).map(([name, inner]) => [name, strip(inner, field, name)]),
+    )
   }
   return toJson(strip(parseJson(text), '', ''))
 }

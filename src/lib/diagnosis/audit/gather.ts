@@ -1,8 +1,20 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {toJson} from '../../base/json.ts'
-import {type Answer, type Fault, isFault, NO_ANSWER, type ServerInfo, STOPPED} from '../../system/answer.ts'
-import {type ArchiveProblem, describeProblem, METADATA_FILE, type Metadata} from '../../system/archive-format.ts'
+import {
+  type Answer,
+  type Fault,
+  isFault,
+  NO_ANSWER,
+  type ServerInfo,
+  STOPPED,
+} from '../../system/answer.ts'
+import {
+  type ArchiveProblem,
+  describeProblem,
+  METADATA_FILE,
+  type Metadata,
+} from '../../system/archive-format.ts'
 import {conform} from '../../system/conform.ts'
 import {askServer, userInfo} from '../../system/requests.ts'
 import {KINDS, type Question} from '../../system/servers.ts'
@@ -40,6 +52,7 @@ export async function gather(
   const all = requests.reduce((sum, {steps}) => sum + steps.length, 0)
   let done = 0
   const unfinished = new Set(servers)
+
   const finished = forEachConcurrently(requests, AT_ONCE, async ({server, steps}) => {
     if (signal.aborted) return
     for (const step of steps) {
@@ -49,13 +62,22 @@ export async function gather(
     }
     unfinished.delete(server)
   })
+
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, {once: true}))
   await Promise.race([finished, aborted])
-  for (const {name} of unfinished) gathering.problems.push({server: name, problem: 'the gathering was interrupted'})
+  for (const {name} of unfinished) {
+    gathering.problems.push({server: name, problem: 'the gathering was interrupted'})
+  }
 }
 
-/** Returns all requests to a server. Each step asks one question, or all questions about one account. */
-async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gathering, server: ServerInfo) {
+/**
+ * Returns all requests to a server. Each step asks one question, or all questions about one
+ * account.
+ */
+async function stepsFor(
+  {nc, archive, scope, timeout, problems, notes}: Gathering,
+  server: ServerInfo,
+) {
   let unanswered = 0
   let isOver = false
 
@@ -65,8 +87,13 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
     problems.push({...fault, ...(isOver ? {silent: true} : {artifact})})
   }
 
-  const ask = async (question: Question, artifact: string, take: (answer: Answer) => Promise<unknown>) => {
+  const ask = async (
+    question: Question,
+    artifact: string,
+    take: (answer: Answer) => Promise<unknown>,
+  ) => {
     if (isOver) return
+
     const maxWait = question.kind === 'PROFILEZ' ? timeout + PROFILE_MS : timeout
     let isKnown = false
     for await (const answer of askServer(nc, server, question, maxWait)) {
@@ -75,6 +102,7 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
       unanswered = 0
       await take(answer)
     }
+
     if (!isKnown) notes.add(`${server.name}, version ${server.ver}, knows no ${question.kind}`)
   }
 
@@ -82,11 +110,18 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
   const keep = (question: Question, account?: string) => {
     const {kind} = question
     const isInfo = kind === 'ACCOUNTZ' && account !== undefined
-    const file = isInfo ? 'account_info' : `${account === undefined ? '' : 'account_'}${KINDS[kind].file}`
+    const file = isInfo
+      ? 'account_info'
+      : `${account === undefined ? '' : 'account_'}${KINDS[kind].file}`
+
     return ask(question, file, async (answer) => {
       const {data, text} = answer
       const content = isInfo ? toJson({server: answer.server, data: data.account_detail}) : text
-      await archive.addAnswer(file, {server, account}, scope.details ? content : withoutNames(answer))
+      await archive.addAnswer(
+        file,
+        {server, account},
+        scope.details ? content : withoutNames(answer),
+      )
       if (kind === 'JSZ' && scope.details) await keepJetStream(archive, scope, answer)
     })
   }
@@ -94,8 +129,11 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
   const keepProfile = ({file, question}: Profile) =>
     ask(question, file, async ({data}) => {
       const {profile, error} = conform(data, {profile: '', error: ''})
-      if (error || !profile) miss({server: server.name, problem: error || 'its answer has no profile'}, file)
-      else await archive.addProfile(file, {server}, Buffer.from(profile, 'base64'))
+      if (error || !profile) {
+        miss({server: server.name, problem: error || 'its answer has no profile'}, file)
+      } else {
+        await archive.addProfile(file, {server}, Buffer.from(profile, 'base64'))
+      }
     })
 
   const wantsStreams = scope.streams && scope.details
@@ -103,9 +141,14 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
     ({kind}) => scope['server-endpoints'] || (kind === 'JSZ' && wantsStreams),
   )
   const profiles = scope['server-profiles'] ? profileQuestions(scope) : []
+
   const accounts: string[] = []
-  if (scope['account-endpoints'] && scope.details)
-    await ask({kind: 'ACCOUNTZ'}, 'accounts', async ({data}) => accounts.push(...conform(data.accounts, [''])))
+  if (scope['account-endpoints'] && scope.details) {
+    await ask({kind: 'ACCOUNTZ'}, 'accounts', async ({data}) =>
+      accounts.push(...conform(data.accounts, [''])),
+    )
+  }
+
   return [
     ...questions.map((question) => () => keep(question)),
     ...profiles.map((profile) => () => keepProfile(profile)),
@@ -115,15 +158,26 @@ async function stepsFor({nc, archive, scope, timeout, problems, notes}: Gatherin
   ]
 }
 
-/** Writes each account and stream to a separate file as well, where the Go client looks for them. */
-async function keepJetStream(archive: ArchiveFile, scope: Scope, {server, data}: Answer): Promise<void> {
-  for (const details of conform(data.account_details, [{id: '', name: '', stream_detail: [{name: ''}]}])) {
+/**
+ * Writes each account and stream to a separate file as well, where the Go client looks for them.
+ */
+async function keepJetStream(
+  archive: ArchiveFile,
+  scope: Scope,
+  {server, data}: Answer,
+): Promise<void> {
+  for (const details of conform(data.account_details, [
+    {id: '', name: '', stream_detail: [{name: ''}]},
+  ])) {
     const {stream_detail: streams, ...sums} = details
     const about = {server, account: details.id || details.name}
-    if (scope['account-endpoints'])
+    if (scope['account-endpoints']) {
       await archive.addAnswer('account_jetstream_info', about, toJson({server, data: sums}))
-    for (const stream of scope.streams ? streams : [])
+    }
+
+    for (const stream of scope.streams ? streams : []) {
       await archive.addAnswer('stream_info', {...about, stream: stream.name}, toJson(stream))
+    }
   }
 }
 
@@ -140,8 +194,21 @@ type Scope = typeof ALL_SOURCES
 
 /** Questions about a server. Without details, the answers name no accounts, clients or streams. */
 function serverQuestions({details, streams, consumers}: Scope): Question[] {
-  const plain: Question[] = [{kind: 'VARZ'}, {kind: 'EXPVARZ'}, {kind: 'ROUTEZ'}, {kind: 'GATEWAYZ'}]
-  if (!details) return [...plain, {kind: 'SUBSZ'}, {kind: 'JSZ'}, {kind: 'HEALTHZ', options: {'js-server-only': true}}]
+  const plain: Question[] = [
+    {kind: 'VARZ'},
+    {kind: 'EXPVARZ'},
+    {kind: 'ROUTEZ'},
+    {kind: 'GATEWAYZ'},
+  ]
+  if (!details) {
+    return [
+      ...plain,
+      {kind: 'SUBSZ'},
+      {kind: 'JSZ'},
+      {kind: 'HEALTHZ', options: {'js-server-only': true}},
+    ]
+  }
+
   const stored = streams ? {streams: true, config: true, raft: true, consumer: consumers} : {}
   return [
     ...plain,
@@ -175,10 +242,20 @@ function profileQuestions({details}: Scope): Profile[] {
   })
   const plain = ['heap', 'allocs', 'mutex', 'threadcreate', 'block'].map((name) => profile(name))
   if (!details) return plain
-  return [profile('goroutine', 1), profile('goroutine', 2), ...plain, profile('cpu', 0, {duration: 1e9})]
+
+  return [
+    profile('goroutine', 1),
+    profile('goroutine', 2),
+    ...plain,
+    profile('cpu', 0, {duration: 1e9}),
+  ]
 }
 
-/** Adds a description of the collection itself. @param version of this program */
+/**
+ * Adds a description of the collection itself.
+ *
+ * @param version of this program
+ */
 export async function addMetadata(gathering: Gathering, version: string): Promise<void> {
   const {nc, archive, scope, problems, notes} = gathering
   const metadata: Metadata = {
@@ -192,6 +269,7 @@ export async function addMetadata(gathering: Gathering, version: string): Promis
     problems,
     left_out: Object.keys(scope).filter((name) => !scope[name as keyof Scope]),
   }
+
   const log = [...notes, ...problems.map(describeProblem)]
   await archive.addNote('audit_gather_log.log', log.map((line) => `${line}\n`).join(''))
   await archive.addNote(METADATA_FILE, `${toJson(metadata, 2)}\n`)

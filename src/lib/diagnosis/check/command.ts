@@ -15,7 +15,10 @@ const namespaceFlag = Flags.custom<string>({
   helpValue: 'NAME',
   parse: async (text) => {
     if (/^[A-Za-z_:][\w:]*$/.test(text)) return text
-    throw new UsageError(`--namespace: ${quote(text)} is not a valid prefix for metrics`, 'use letters, digits and _')
+    throw new UsageError(
+      `--namespace: ${quote(text)} is not a valid prefix for metrics`,
+      'use letters, digits and _',
+    )
   },
 })
 
@@ -36,18 +39,25 @@ export const wait = duration({summary: 'Repeat the check until it is OK, for thi
 
 export const commonFlags = {...outputFlags('nagios'), wait}
 
-/** Replaces the file of --outfile at once, because collectors of Prometheus may read it at any time. */
+/**
+ * Replaces the file of --outfile at once, because collectors of Prometheus may read it at any time.
+ */
 export function writeOutfile(path: string, text: Text): void {
   try {
     replaceFile(path, `${text}\n`, 0o644)
   } catch (error) {
-    throw new CliError(`--outfile: cannot write ${quote(path)}: ${describeReadError(error)}`, {cause: error})
+    throw new CliError(`--outfile: cannot write ${quote(path)}: ${describeReadError(error)}`, {
+      cause: error,
+    })
   }
 }
 
 const RETRY_MS = 500
 
-/** Base class of the check commands: prints results in the selected format, and exits with the code of their level. */
+/**
+ * Base class of the check commands: prints results in the selected format, and exits with the code
+ * of their level.
+ */
 export abstract class CheckCommand extends NatsCommand {
   static override exitCodes = {
     0: 'OK',
@@ -73,6 +83,7 @@ export abstract class CheckCommand extends NatsCommand {
       const level = findWorstLevel(statuses)
       const left = end - performance.now()
       if (level === 'ok' || left <= 0) return results
+
       const {text} = statuses.find((status) => status.level === level)!
       // Ignore numbers, because they change with each attempt.
       const gist = text.replace(/[\d.]+/g, '')
@@ -82,7 +93,10 @@ export abstract class CheckCommand extends NatsCommand {
     }
   }
 
-  /** Prints or writes a result, and exits with its code; with 0 for metrics, which contain the status. */
+  /**
+   * Prints or writes a result, and exits with its code; with 0 for metrics, which contain the
+   * status.
+   */
   protected async report<T extends object>(
     record: T,
     level: keyof typeof CODES,
@@ -112,6 +126,7 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<
         ready: check.prepare(flags as unknown as Interfaces.InferredFlags<F>),
         settings: await this.settings(),
       }
+
       const [result] = (await this.untilOk([task], wait)) as [CheckResult]
       const record = toRecord(result)
       return this.report(
@@ -122,7 +137,8 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<
           json: () => toJson(record, 2),
           nagios: () => renderNagios(result),
           text: async () => (await import('./render-text.ts')).renderText(result),
-          prometheus: async () => (await import('./prometheus.ts')).renderMetrics([result], namespace),
+          prometheus: async () =>
+            (await import('./prometheus.ts')).renderMetrics([result], namespace),
         },
       )
     }

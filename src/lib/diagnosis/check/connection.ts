@@ -42,6 +42,7 @@ export const connection = defineCheck({
       const connect = performance.now() - started
       const ping = await fasterOf(() => flushWithin(nc, target.timeout))
       const request = await fasterOf(() => requestSelf(nc, target.timeout))
+
       return {
         statuses: [
           timed(`connected to ${nc.getServer()} in ${duration(connect)}`, connect, ofConnect),
@@ -76,6 +77,7 @@ async function requestSelf(nc: NatsConnection, timeout: number): Promise<void> {
   const subscription = nc.subscribe(subject, {
     callback: (error, request) => void (error ? fail(error) : request.respond()),
   })
+
   try {
     await Promise.race([nc.request(subject, '', {timeout}), failed])
   } finally {
@@ -89,11 +91,17 @@ const headerFlag = (summary: string) =>
 export const request = defineCheck({
   suite: 'request',
   flags: {
-    subject: Flags.string({required: true, helpValue: 'SUBJECT', summary: 'Subject to send the request to'}),
+    subject: Flags.string({
+      required: true,
+      helpValue: 'SUBJECT',
+      summary: 'Subject to send the request to',
+    }),
     payload: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: 'Body of the request'}),
     headers: headerFlag('Header of the request (repeatable)'),
     'match-payload': text('PATTERN', 'Critical unless the reply matches this regular expression'),
-    'match-headers': headerFlag('Critical unless a header of the reply matches this regular expression (repeatable)'),
+    'match-headers': headerFlag(
+      'Critical unless a header of the reply matches this regular expression (repeatable)',
+    ),
     ...alertFlags('response', time, 'when the reply takes this long'),
   },
   prepare(options) {
@@ -103,19 +111,29 @@ export const request = defineCheck({
       headers: parseHeaders(options.headers),
       data: Buffer.from(payload),
     }
+
     const pattern = readPattern('--match-payload', wanted)
     const patterns = parseHeaders(options['match-headers']).map(
       ([name, value]) => [name, readPattern('--match-headers', value)] as const,
     )
     const ofTime = readLimits(options, 'response-warn', 'response-critical')
+
     return ready(subject, async (target) => {
-      if (target.settings.readOnly) throw new UsageError('not checked: requests are not sent in read-only mode')
+      if (target.settings.readOnly) {
+        throw new UsageError('not checked: requests are not sent in read-only mode')
+      }
+
       const {message, rtt} = await ask(await target.connection(), outgoing, target.timeout)
       const values = (name: string) =>
-        (message.headers ?? []).flatMap(([other, value]) => (other.toLowerCase() === name.toLowerCase() ? [value] : []))
+        (message.headers ?? []).flatMap(([other, value]) =>
+          other.toLowerCase() === name.toLowerCase() ? [value] : [],
+        )
       const [error] = values('Nats-Service-Error')
+
       const statuses = [
-        ...(error === undefined ? [] : [`the service reports ${values('Nats-Service-Error-Code')}: ${error}`]),
+        ...(error === undefined
+          ? []
+          : [`the service reports ${values('Nats-Service-Error-Code')}: ${error}`]),
         ...(pattern && !pattern.test(Buffer.from(message.data).toString())
           ? [`the reply does not match ${pattern.source}`]
           : []),
@@ -123,6 +141,7 @@ export const request = defineCheck({
           .filter(([name, value]) => !values(name).some((text) => value.test(text)))
           .map(([name, value]) => `no header ${name} of the reply matches ${value.source}`),
       ].map((text) => demand(false, text))
+
       return {
         statuses: [
           ...(statuses.length > 0 ? statuses : [demand(true, 'Valid response')]),
@@ -149,7 +168,11 @@ export const credential = defineCheck({
       summary: 'Credentials file, or env://, op://, nsc://',
     }),
     ...alertFlags('validity', time, 'when it expires within this time'),
-    'require-expiry': Flags.boolean({allowNo: true, default: true, summary: 'Critical if it never expires'}),
+    'require-expiry': Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Critical if it never expires',
+    }),
   },
   prepare(options) {
     const {credential: value} = options
@@ -162,7 +185,11 @@ export const credential = defineCheck({
       } catch (error) {
         return {statuses: [demand(false, describeError(error).message)], measures: []}
       }
-      if (!expires) return {statuses: [demand(!options['require-expiry'], 'never expires')], measures: []}
+
+      if (!expires) {
+        return {statuses: [demand(!options['require-expiry'], 'never expires')], measures: []}
+      }
+
       const left = expires * 1000 - Date.now()
       const text =
         left > 0

@@ -22,10 +22,13 @@ export const deadLetters = defineCheck({
     if (consumer !== undefined) checkName('consumer', consumer)
     const ofLetters = readLimits(options, 'letters-warn', 'letters-critical')
     const item = [stream, consumer].filter(Boolean).join('_') || 'Dead Letters'
+
     return ready(item, async (target) => {
       const api = await target.jetstream()
       const stores = await deadLetterStreams(api)
-      const filters = DEAD_LETTER_SUBJECTS.map((all) => all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`))
+      const filters = DEAD_LETTER_SUBJECTS.map((all) =>
+        all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
+      )
       const problem = findProblem(stores, filters)
       if (problem) return {statuses: [demand(false, problem)], measures: []}
 
@@ -33,7 +36,9 @@ export const deadLetters = defineCheck({
       for (const {config} of stores) {
         for (const filter of filters) {
           // The server counts the messages of each subject, so that no message is read.
-          for (const {messages} of await streamSubjects(api, config.name, filter)) count = plus(count, messages)
+          for (const {messages} of await streamSubjects(api, config.name, filter)) {
+            count = plus(count, messages)
+          }
         }
       }
 
@@ -41,7 +46,9 @@ export const deadLetters = defineCheck({
       const statuses = compare(count, ofLetters, text)
       return {
         statuses: statuses.length > 0 ? statuses : [demand(true, text)],
-        measures: [{name: 'letters', value: count, ...ofLetters, help: 'Messages that consumers gave up on'}],
+        measures: [
+          {name: 'letters', value: count, ...ofLetters, help: 'Messages that consumers gave up on'},
+        ],
       }
     })
   },
@@ -52,7 +59,9 @@ function findProblem(stores: StreamInfo[], filters: string[]): string | undefine
   const used = stores.filter(({config: {subjects = []}}) =>
     subjects.some((subject) => filters.some((filter) => overlap(subject, filter))),
   )
-  if (used.length === 0) return 'no stream keeps dead letters: create it with nats dead-letters setup'
+  if (used.length === 0) {
+    return 'no stream keeps dead letters: create it with nats dead-letters setup'
+  }
 
   for (const store of used) {
     const defect = findStoreDefect(store)

@@ -19,20 +19,36 @@ type ExporterOptions = {
   tls?: {key: string; cert: string}
   namespace?: string
   format: CheckFormat
-  /** Reads the checks. @throws CliError for an invalid file */
+  /**
+   * Reads the checks.
+   *
+   * @throws CliError for an invalid file
+   */
   load: () => Promise<CheckJob[]>
   log: (text: string) => void
 }
 
 /**
- * Starts a web server that runs the checks for each request of Prometheus. Simultaneous requests share the results.
+ * Starts a web server that runs the checks for each request of Prometheus. Simultaneous requests
+ * share the results.
  *
- * @returns its URL; `reload` reads the checks and the certificate again, and keeps the previous ones after an error
+ * @returns its URL; `reload` reads the checks and the certificate again, and keeps the previous
+ *   ones after an error
  */
-export async function startExporter({port, host, tls, namespace, format, load, log}: ExporterOptions) {
+export async function startExporter({
+  port,
+  host,
+  tls,
+  namespace,
+  format,
+  load,
+  log,
+}: ExporterOptions) {
   let jobs = await load()
   let running: Promise<{results: CheckResult[]; duration: number}> | undefined
-  let [scrapes, failures, isCurrent] = [0, 0, true]
+  let scrapes = 0
+  let failures = 0
+  let isCurrent = true
 
   const scrape = async () => {
     const started = performance.now()
@@ -41,6 +57,7 @@ export async function startExporter({port, host, tls, namespace, format, load, l
     failures += results.filter(({isReached}) => !isReached).length
     return {results, duration: performance.now() - started}
   }
+
   const run = () => {
     running ??= scrape().finally(() => {
       running = undefined
@@ -51,10 +68,28 @@ export async function startExporter({port, host, tls, namespace, format, load, l
   const metrics = async () => {
     const {results, duration} = await run()
     const own: MetricSample[] = [
-      {name: 'exporter_scrape_duration_seconds', value: duration / 1000, help: 'Time that all checks took together'},
-      {name: 'exporter_scrapes_total', value: scrapes, help: 'How often the checks were run', isCounter: true},
-      {name: 'exporter_failures_total', value: failures, help: 'Checks that could not look', isCounter: true},
-      {name: 'exporter_config_current', value: isCurrent ? 1 : 0, help: 'Whether the last reload succeeded'},
+      {
+        name: 'exporter_scrape_duration_seconds',
+        value: duration / 1000,
+        help: 'Time that all checks took together',
+      },
+      {
+        name: 'exporter_scrapes_total',
+        value: scrapes,
+        help: 'How often the checks were run',
+        isCounter: true,
+      },
+      {
+        name: 'exporter_failures_total',
+        value: failures,
+        help: 'Checks that could not look',
+        isCounter: true,
+      },
+      {
+        name: 'exporter_config_current',
+        value: isCurrent ? 1 : 0,
+        help: 'Whether the last reload succeeded',
+      },
     ]
     return renderMetrics(results, namespace, own)
   }
@@ -63,11 +98,17 @@ export async function startExporter({port, host, tls, namespace, format, load, l
     const [path] = url.split('?')
     const send = (code: number, text: string, type = 'text/plain; charset=utf-8') =>
       response.writeHead(code, {'content-type': type}).end(method === 'HEAD' ? '' : `${text}\n`)
+
     try {
-      if (method !== 'GET' && method !== 'HEAD') send(405, 'only GET is supported')
-      else if (path === '/metrics') send(200, await metrics(), 'text/plain; version=0.0.4; charset=utf-8')
-      else if (path === '/') send(200, `${await renderSummaryAs((await run()).results, namespace)[format]()}`)
-      else send(404, 'use /metrics for Prometheus, or / for text')
+      if (method !== 'GET' && method !== 'HEAD') {
+        send(405, 'only GET is supported')
+      } else if (path === '/metrics') {
+        send(200, await metrics(), 'text/plain; version=0.0.4; charset=utf-8')
+      } else if (path === '/') {
+        send(200, `${await renderSummaryAs((await run()).results, namespace)[format]()}`)
+      } else {
+        send(404, 'use /metrics for Prometheus, or / for text')
+      }
     } catch (error) {
       const {message} = describeError(error)
       log(message)
@@ -76,16 +117,21 @@ export async function startExporter({port, host, tls, namespace, format, load, l
   }
 
   const server: Server | SecureServer = tls ? createSecureServer(readTls(tls)) : createServer()
-  server.on('request', (request: IncomingMessage, response: ServerResponse) => void answer(request, response))
+  server.on(
+    'request',
+    (request: IncomingMessage, response: ServerResponse) => void answer(request, response),
+  )
   server.listen({port, host})
   await once(server, 'listening')
+
   const name = host?.includes(':') ? `[${host}]` : (host ?? 'localhost')
   return {
     url: `${tls ? 'https' : 'http'}://${name}:${(server.address() as AddressInfo).port}/metrics`,
 
     async reload() {
       try {
-        const [loaded, files] = [await load(), tls && readTls(tls)]
+        const loaded = await load()
+        const files = tls && readTls(tls)
         if (files) (server as SecureServer).setSecureContext(files)
         jobs = loaded
         isCurrent = true
@@ -104,4 +150,7 @@ export async function startExporter({port, host, tls, namespace, format, load, l
   }
 }
 
-const readTls = ({key, cert}: {key: string; cert: string}) => ({key: readNamedBytes(key), cert: readNamedBytes(cert)})
+const readTls = ({key, cert}: {key: string; cert: string}) => ({
+  key: readNamedBytes(key),
+  cert: readNamedBytes(cert),
+})

@@ -28,9 +28,19 @@ export const jetstream = defineCheck({
       ...alertFlags('mem', percentLimit, 'when this much of the memory is used'),
       ...alertFlags('store', percentLimit, 'when this much of the storage is used'),
       ...alertFlags('streams', percentLimit, 'when this much of the stream limit is used'),
-      ...alertFlags('consumers', percentLimit, 'when this much of the consumer limit of a stream is used'),
-      replicas: Flags.boolean({allowNo: true, default: true, summary: 'Check the replicas of all streams'}),
-      'replica-seen-critical': duration({summary: 'Critical when a replica was last seen this long ago'}),
+      ...alertFlags(
+        'consumers',
+        percentLimit,
+        'when this much of the consumer limit of a stream is used',
+      ),
+      replicas: Flags.boolean({
+        allowNo: true,
+        default: true,
+        summary: 'Check the replicas of all streams',
+      }),
+      'replica-seen-critical': duration({
+        summary: 'Critical when a replica was last seen this long ago',
+      }),
       'replica-lag-critical': count({summary: 'Critical when a replica is this far behind'}),
     },
     {
@@ -50,10 +60,12 @@ export const jetstream = defineCheck({
       streams: readLimits(options, 'streams-warn', 'streams-critical'),
       consumers: readLimits(options, 'consumers-warn', 'consumers-critical'),
     }
+
     return ready('JetStream', async (target) => {
       const api = await target.jetstream()
       const info = await accountInfo(api)
       const needsStreams = options.replicas || limits.consumers.warn || limits.consumers.critical
+
       // The check of replicas reports streams that cannot be reached.
       const list = options.replicas ? listReachableStreams : listStreams
       const listing = needsStreams ? await list(api) : undefined
@@ -66,14 +78,23 @@ export const jetstream = defineCheck({
 })
 
 /** In percent of the limits of the account. */
-type UsageLimits = {memory: CheckLimits; storage: CheckLimits; streams: CheckLimits; consumers: CheckLimits}
+type UsageLimits = {
+  memory: CheckLimits
+  storage: CheckLimits
+  streams: CheckLimits
+  consumers: CheckLimits
+}
 
 /**
  * Compares the JetStream usage of an account with its limits.
  *
  * @param streams all streams, if their consumers are to be checked
  */
-export function checkUsage(info: AccountInfo, streams: StreamInfo[] | undefined, limits: UsageLimits): CheckVerdict {
+export function checkUsage(
+  info: AccountInfo,
+  streams: StreamInfo[] | undefined,
+  limits: UsageLimits,
+): CheckVerdict {
   const tiers = listTiers(info)
   const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
   return merged([
@@ -92,13 +113,21 @@ const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
 const most = (shares: Share[]): Share | undefined =>
   shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
 
-const limitOf = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) => readInteger(limits?.[name])
+const limitOf = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
+  readInteger(limits?.[name])
 
 /** The usage of the tier that is closest to its limit. */
 const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share | undefined =>
-  most(usages.map((usage) => ({value: readInteger(usage[what]), limit: limitOf(usage, `max_${what}`)})))
+  most(
+    usages.map((usage) => ({
+      value: readInteger(usage[what]),
+      limit: limitOf(usage, `max_${what}`),
+    })),
+  )
 
-/** The stream that is closest to a limit on consumers: its own, or that of its tier or the account. */
+/**
+ * The stream that is closest to a limit on consumers: its own, or that of its tier or the account.
+ */
 function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | undefined {
   const tiers = new Map(listTiers(info))
   return most(
@@ -120,41 +149,82 @@ function used(
   const value = share ? Number(percent(share).toFixed(2)) : 0
   const unit = show === bytes ? {unit: 'B' as const} : {}
   return {
-    statuses: share ? compare(value, limits, `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`) : [],
+    statuses: share
+      ? compare(value, limits, `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`)
+      : [],
     measures: [
       {name, value: readInteger(total), ...unit, help: `JetStream ${name} in use`},
-      {name: `${name}_pct`, value, unit: '%', ...limits, help: `JetStream ${name} in use, in percent of the limit`},
+      {
+        name: `${name}_pct`,
+        value,
+        unit: '%',
+        ...limits,
+        help: `JetStream ${name} in use, in percent of the limit`,
+      },
     ],
   }
 }
 
-/** Checks the leaders and replicas of all streams. @param limits with the silence in milliseconds */
-export function checkReplicas(listing: Listing<StreamInfo>, limits: {lag: number; silence: number}): CheckVerdict {
+/**
+ * Checks the leaders and replicas of all streams.
+ *
+ * @param limits with the silence in milliseconds
+ */
+export function checkReplicas(
+  listing: Listing<StreamInfo>,
+  limits: {lag: number; silence: number},
+): CheckVerdict {
   const clustered = listing.items.filter(({cluster}) => cluster?.name)
-  const named = (isWrong: (stream: StreamInfo) => boolean) => clustered.filter(isWrong).map(({config}) => config.name)
+  const named = (isWrong: (stream: StreamInfo) => boolean) =>
+    clustered.filter(isWrong).map(({config}) => config.name)
   const followers = ({cluster}: StreamInfo) => listPeers(cluster).map(readFollower)
   const streamsOver = (limit: 'lag' | 'silence') =>
     named((stream) => followers(stream).some((follower) => isOver(follower[limit], limits[limit])))
+
   const wrong = {
-    'without a leader': [...unreachable(listing).map(([name]) => name), ...named(({cluster}) => !cluster?.leader)],
-    'with too few replicas': named(({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1)),
+    'without a leader': [
+      ...unreachable(listing).map(([name]) => name),
+      ...named(({cluster}) => !cluster?.leader),
+    ],
+    'with too few replicas': named(
+      ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
+    ),
     'with a replica that is behind': streamsOver('lag'),
     'with a replica that is silent': streamsOver('silence'),
   }
+
   const failing = new Set(Object.values(wrong).flat())
   const all = listing.items.length + unreachable(listing).length
-  const [leaderless = 0, missing = 0, lagged = 0, silent = 0] = Object.values(wrong).map(({length}) => length)
+  const [leaderless = 0, missing = 0, lagged = 0, silent = 0] = Object.values(wrong).map(
+    ({length}) => length,
+  )
+
   return {
     statuses: Object.entries(wrong).flatMap(([how, names]) =>
-      names.length > 0 ? [demand(false, `${counted(names.length, 'stream')} ${how}: ${shortList(names)}`)] : [],
+      names.length > 0
+        ? [demand(false, `${counted(names.length, 'stream')} ${how}: ${shortList(names)}`)]
+        : [],
     ),
     measures: [
       {name: 'replicas_ok', value: all - failing.size, help: 'Streams with healthy replicas'},
       {name: 'replicas_no_leader', value: leaderless, help: 'Streams without a leader'},
-      {name: 'replicas_missing_replicas', value: missing, help: 'Streams with fewer replicas than configured'},
-      {name: 'replicas_lagged', value: lagged, critical: limits.lag, help: 'Streams with a replica that lags'},
+      {
+        name: 'replicas_missing_replicas',
+        value: missing,
+        help: 'Streams with fewer replicas than configured',
+      },
+      {
+        name: 'replicas_lagged',
+        value: lagged,
+        critical: limits.lag,
+        help: 'Streams with a replica that lags',
+      },
       // The threshold is a time, so it does not apply to this number of streams.
-      {name: 'replicas_not_seen', value: silent, help: 'Streams with a replica not seen for too long'},
+      {
+        name: 'replicas_not_seen',
+        value: silent,
+        help: 'Streams with a replica not seen for too long',
+      },
       {name: 'replicas_fail', value: failing.size, help: 'Streams with unhealthy replicas'},
     ],
   }

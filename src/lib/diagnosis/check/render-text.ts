@@ -19,7 +19,10 @@ export async function renderText({item, statuses, measures}: CheckResult): Promi
     ...(found.length > 0 ? [renderTable('Status Detail', ['Status', 'Message'], found)] : []),
     ...(measures.length > 0 ? [measuresTable(measures)] : []),
   ]
-  return join([styled`${item}: ${painted(await styles(), findWorstLevel(statuses))}`, ...tables], '\n\n')
+  return join(
+    [styled`${item}: ${painted(await styles(), findWorstLevel(statuses))}`, ...tables],
+    '\n\n',
+  )
 }
 
 function measuresTable(measures: Measure[]): Text {
@@ -44,7 +47,14 @@ async function renderSummary(results: CheckResult[]): Promise<Text> {
   })
   const {text} = summarizeResults(results)
   const status = painted(await styles(), findWorstLevel(results.flatMap(({statuses}) => statuses)))
-  return join([renderTable('Checks', ['Name', 'Status', 'Item', 'Message'], rows), styled`${status}: ${text}`], '\n\n')
+
+  return join(
+    [
+      renderTable('Checks', ['Name', 'Status', 'Item', 'Message'], rows),
+      styled`${status}: ${text}`,
+    ],
+    '\n\n',
+  )
 }
 
 export const renderSummaryAs = (

@@ -9,7 +9,8 @@ export type CheckFormat = (typeof FORMATS)[number]
 export const NAMESPACE = 'nats_server_check'
 
 /** `CRITICAL` */
-export const formatStatus = (statuses: readonly CheckStatus[]): string => findWorstLevel(statuses).toUpperCase()
+export const formatStatus = (statuses: readonly CheckStatus[]): string =>
+  findWorstLevel(statuses).toUpperCase()
 
 const textsOf = (statuses: readonly CheckStatus[], wanted: Level): string[] =>
   statuses.filter(({level}) => level === wanted).map(({text}) => text)
@@ -44,6 +45,7 @@ export function summarizeResults(results: CheckResult[]) {
     const count = levels.filter((found) => found === level).length
     return count > 0 ? [`${number(count)} ${level}`] : []
   })
+
   return {
     status: formatStatus(results.flatMap(({statuses}) => statuses)),
     text: `${counted(results.length, 'check')}: ${counts.join(', ')}`,
@@ -60,11 +62,16 @@ const inLine = (text: string) => text.replaceAll('|', '¦').replace(/\s+/g, ' ')
 export const renderNagios = (result: CheckResult): string =>
   withData(headline(result), result.measures.map(renderMeasure))
 
-/** Formats many results: a summary, a line for each, and all measured values with the names of their checks. */
+/**
+ * Formats many results: a summary, a line for each, and all measured values with the names of their
+ * checks.
+ */
 export function renderNagiosSummary(results: CheckResult[]): string {
   const {status, text} = summarizeResults(results)
   const data = results.flatMap(({name, measures}) =>
-    measures.map((measure) => renderMeasure({...measure, name: labelOf(`${name}::${measure.name}`)})),
+    measures.map((measure) =>
+      renderMeasure({...measure, name: labelOf(`${name}::${measure.name}`)}),
+    ),
   )
   return withData([`${status} ${text}`, ...results.map(headline)].join('\n'), data)
 }
@@ -72,15 +79,21 @@ export function renderNagiosSummary(results: CheckResult[]): string {
 /** Quotes a label. Nagios does not support equals signs in it. */
 const labelOf = (name: string) => `'${inLine(name).replaceAll('=', '_').replaceAll("'", "''")}'`
 
-const withData = (text: string, data: string[]) => (data.length > 0 ? `${text} | ${data.join(' ')}` : text)
+const withData = (text: string, data: string[]) =>
+  data.length > 0 ? `${text} | ${data.join(' ')}` : text
 
 function headline({name, item, statuses}: CheckResult): string {
-  const texts = LEVELS.flatMap((level) => textsOf(statuses, level).map((text) => `${LABELS[level]}:${text}`))
-  return inLine([formatStatus(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '))
+  const texts = LEVELS.flatMap((level) =>
+    textsOf(statuses, level).map((text) => `${LABELS[level]}:${text}`),
+  )
+  return inLine(
+    [formatStatus(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '),
+  )
 }
 
 /**
- * `rtt=0.0001s;0.5000;1.0000`: value, warning, critical. A lower bound ends with a colon: `uptime=60.0000s;;600.0000:`.
+ * `rtt=0.0001s;0.5000;1.0000`: value, warning, critical. A lower bound ends with a colon:
+ * `uptime=60.0000s;;600.0000:`.
  */
 function renderMeasure({name, value, unit, warn, critical, isLow}: Measure): string {
   const show = (amount: Integer) => (unit === 's' ? Number(amount).toFixed(4) : String(amount))

@@ -30,11 +30,21 @@ export const LEVELS: readonly Level[] = ['critical', 'warning', 'unknown', 'ok']
 export const findWorstLevel = (statuses: readonly CheckStatus[]): Level =>
   LEVELS.find((level) => statuses.some((status) => status.level === level)) ?? 'ok'
 
-/** Requests fail at the timeout with an error that names the cause, so the check waits a little longer. */
+/**
+ * Requests fail at the timeout with an error that names the cause, so the check waits a little
+ * longer.
+ */
 const SLACK_MS = 250
 
-/** Runs a check within the timeout of the target. An unreachable, slow or hung server is a result as well. */
-async function runCheck({suite}: Check, {item, look}: Ready, target: CheckTarget): Promise<CheckResult> {
+/**
+ * Runs a check within the timeout of the target. An unreachable, slow or hung server is a result as
+ * well.
+ */
+async function runCheck(
+  {suite}: Check,
+  {item, look}: Ready,
+  target: CheckTarget,
+): Promise<CheckResult> {
   const started = performance.now()
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
@@ -50,9 +60,16 @@ async function runCheck({suite}: Check, {item, look}: Ready, target: CheckTarget
 
 type Outcome = CheckVerdict & {isReached: boolean}
 
-const failed = (level: Level, text: string): Outcome => ({statuses: [{level, text}], measures: [], isReached: false})
+const failed = (level: Level, text: string): Outcome => ({
+  statuses: [{level, text}],
+  measures: [],
+  isReached: false,
+})
 
-/** Problems of the system are critical. After errors in settings or this program, its status is unknown. */
+/**
+ * Problems of the system are critical. After errors in settings or this program, its status is
+ * unknown.
+ */
 function explained(error: unknown, {trace}: CheckTarget): Outcome {
   const {message, stack} = describeError(error)
   if (stack) trace?.(stack)
@@ -84,19 +101,30 @@ export type Task = {name?: string; check: Check; ready: Ready; settings: Setting
 
 const MAX_CONCURRENT = 10
 
-/** Runs checks in parallel, with one connection for equal settings. Returns the results in the order of the checks. */
-export async function runAll(tasks: readonly Task[], trace?: (text: string) => void): Promise<CheckResult[]> {
+/**
+ * Runs checks in parallel, with one connection for equal settings. Returns the results in the order
+ * of the checks.
+ */
+export async function runAll(
+  tasks: readonly Task[],
+  trace?: (text: string) => void,
+): Promise<CheckResult[]> {
   const targets = new Map<Settings, CheckTarget>()
   const targetOf = (settings: Settings) => {
     const target = targets.get(settings) ?? createTarget(settings, trace)
     targets.set(settings, target)
     return target
   }
+
   const results: CheckResult[] = []
   try {
-    await forEachConcurrently(tasks.entries(), MAX_CONCURRENT, async ([i, {name, check, ready, settings}]) => {
-      results[i] = {name, ...(await runCheck(check, ready, targetOf(settings)))}
-    })
+    await forEachConcurrently(
+      tasks.entries(),
+      MAX_CONCURRENT,
+      async ([i, {name, check, ready, settings}]) => {
+        results[i] = {name, ...(await runCheck(check, ready, targetOf(settings)))}
+      },
+    )
     return results
   } finally {
     await Promise.all([...targets.values()].map((target) => target.close()))
@@ -129,12 +157,17 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
   const open = (wanted: Settings) => {
     const {server, timeout} = wanted
     const each = Math.ceil(timeout.value / server.value.length)
+
     // The result of the check reports connection problems.
-    const connection = openConnection({...wanted, timeout: {...timeout, value: each}}, {warn: () => {}, trace})
+    const connection = openConnection(
+      {...wanted, timeout: {...timeout, value: each}},
+      {warn: () => {}, trace},
+    )
     connection.catch(() => {})
     opened.push(connection)
     return connection
   }
+
   const connect = () => open(settings)
   const connection = () => {
     shared ??= connect()

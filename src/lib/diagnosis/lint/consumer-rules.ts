@@ -34,8 +34,15 @@ const ofConsumers = (
       const {name} = consumer
       const found = find(consumer, stream, options)
       if (!Array.isArray(found)) return found ? [{consumer: name, ...found}] : []
+
       const [evidence, ...flags] = found
-      return [{consumer: name, evidence, fix: [command('consumer', 'edit', [stream.config.name, name], ...flags)]}]
+      return [
+        {
+          consumer: name,
+          evidence,
+          fix: [command('consumer', 'edit', [stream.config.name, name], ...flags)],
+        },
+      ]
     }),
   )
 
@@ -53,21 +60,29 @@ function flagsOf({config}: Pick<Consumer, 'config'>): string[] {
 }
 
 export const CONSUMER_RULES = {
-  /** Streams with mirrors, sources or subject transforms store other subjects than those of their configuration. */
+  /**
+   * Streams with mirrors, sources or subject transforms store other subjects than those of their
+   * configuration.
+   */
   filters: ofConsumers(
     'critical',
     'Consumers with subjects that their stream does not store',
     'They never receive a message.',
     (consumer, {config}) => {
-      const [wanted, stored] = [listFilters(consumer), config.subjects]
-      const isKnown = !config.mirror.name && config.sources.length === 0 && !config.subject_transform.dest
+      const wanted = listFilters(consumer)
+      const stored = config.subjects
+      const isKnown =
+        !config.mirror.name && config.sources.length === 0 && !config.subject_transform.dest
+
       // The consumer still has messages from before a change of the stream.
       const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
       if (!isKnown || isBusy || wanted.length === 0) return
       if (wanted.some((filter) => stored.some((subject) => overlap(filter, subject)))) return
       return {
         evidence: `filters on ${shortList(wanted)}, but its stream stores ${shortList(stored)}`,
-        fix: [command('stream', 'edit', [config.name], '--subjects', [...stored, ...wanted].join(','))],
+        fix: [
+          command('stream', 'edit', [config.name], '--subjects', [...stored, ...wanted].join(',')),
+        ],
       }
     },
   ),
@@ -78,10 +93,17 @@ export const CONSUMER_RULES = {
     ({config}, stream) => {
       if (stream.config.retention !== 'workqueue' || config.max_deliver > 0) return
       // Each wait of a backoff is followed by a delivery.
-      return ['has no delivery limit', '--max-deliver', String(Math.max(10, config.backoff.length + 1))]
+      return [
+        'has no delivery limit',
+        '--max-deliver',
+        String(Math.max(10, config.backoff.length + 1)),
+      ]
     },
   ),
-  /** Finds consumers whose clients do acknowledge messages, but too late. With a backoff, this is intended. */
+  /**
+   * Finds consumers whose clients do acknowledge messages, but too late. With a backoff, this is
+   * intended.
+   */
   'ack-wait': ofConsumers(
     'warning',
     'Consumers that redeliver messages too early',
@@ -90,8 +112,10 @@ export const CONSUMER_RULES = {
       const {config, ack_floor, num_redelivered: again, num_ack_pending: all} = consumer
       const wait = Number(config.ack_wait)
       if (config.ack_policy === 'none' || config.backoff.length > 0 || again === 0) return
+
       const silence = serverClock(consumer) - Date.parse(ack_floor.last_active)
       if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
+
       const messages = `${number(again)} of ${counted(all, 'unacknowledged message')}`
       const longer = formatNanoseconds(Math.max(ACK_WAIT, 4 * wait))
       return [`redelivered ${messages} after an ack wait of ${span(wait)}`, '--wait', longer]
@@ -102,15 +126,31 @@ export const CONSUMER_RULES = {
     'Consumers that deliver fewer messages than clients request',
     'Clients wait for acknowledgements although messages are pending.',
     (consumer) => {
-      const {config, num_ack_pending: unacknowledged, num_waiting: waiting, num_pending, num_redelivered} = consumer
+      const {
+        config,
+        num_ack_pending: unacknowledged,
+        num_waiting: waiting,
+        num_pending,
+        num_redelivered,
+      } = consumer
+
       const {max_ack_pending: limit, max_batch: batch} = config
       if (limit <= 0) return
-      const flags = ['--max-pending', String(greatest(MAX_ACK_PENDING, greatest(times(2, limit), batch)))]
-      if (batch > limit)
-        return [`allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`, ...flags]
+
+      const flags = [
+        '--max-pending',
+        String(greatest(MAX_ACK_PENDING, greatest(times(2, limit), batch))),
+      ]
+      if (batch > limit) {
+        return [
+          `allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`,
+          ...flags,
+        ]
+      }
       if (unacknowledged < limit || waiting === 0 || num_pending === 0) return
       // A higher limit does not help clients that fail.
       if (num_redelivered > 0 || !isAcknowledging(consumer)) return
+
       const evidence = `reached its limit of ${counted(unacknowledged, 'unacknowledged message')}`
       return [`${evidence}, with ${counted(waiting, 'request')} waiting`, ...flags]
     },
@@ -122,16 +162,38 @@ export const CONSUMER_RULES = {
     ({name, config, ack_floor}, stream) => {
       const {deliver_subject: subject, deliver_group: group} = config
       if (!subject || !group) return
+
       const at = stream.config.name
       const remove = command('consumer', 'rm', [at, name])
       const next = String(plus(ack_floor.stream_seq, 1))
       return {
         evidence: `pushes to ${subject} for the group ${group}`,
         fix:
-          // A work queue allows no second consumer for the same messages, but keeps them for the new one.
+          // A work queue allows no second consumer for the same messages, but keeps them for the
+          // new one.
           stream.config.retention === 'workqueue'
-            ? [remove, command('consumer', 'add', [at, name], '--pull', ...flagsOf({config}), '--defaults')]
-            : [command('consumer', 'copy', [at, name, `${name}_PULL`], '--pull', '--deliver', next), remove],
+            ? [
+                remove,
+                command(
+                  'consumer',
+                  'add',
+                  [at, name],
+                  '--pull',
+                  ...flagsOf({config}),
+                  '--defaults',
+                ),
+              ]
+            : [
+                command(
+                  'consumer',
+                  'copy',
+                  [at, name, `${name}_PULL`],
+                  '--pull',
+                  '--deliver',
+                  next,
+                ),
+                remove,
+              ],
       }
     },
   ),
@@ -142,11 +204,13 @@ export const CONSUMER_RULES = {
     (consumer, stream, {idle}) => {
       const {config, delivered, ack_floor, push_bound, num_waiting, num_pending, paused} = consumer
       if (!config.durable_name || push_bound || num_waiting > 0 || paused) return
+
       const known = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
       // A server forgets the time of deliveries when it restarts.
       const isKnown = delivered.consumer_seq === 0 || known.length > 1
       const silence = serverClock(consumer) - largest(known.map((time) => Date.parse(time)))
       if (!isKnown || !(silence >= idle)) return
+
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''
       return {
         evidence: `had no activity for ${duration(silence)}${pending}`,

@@ -7,7 +7,13 @@ import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
 import {listDeadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
 import {limitReports, unrecorded} from '../../jetstream/dead-letters.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
-import {type Finding, type Problem, renderFindings, type Severity, worstFirst} from '../../output/findings.ts'
+import {
+  type Finding,
+  type Problem,
+  renderFindings,
+  type Severity,
+  worstFirst,
+} from '../../output/findings.ts'
 import {counted} from '../../output/human.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {collectAnswers, describeFaults, type Servers} from '../../system/servers.ts'
@@ -40,7 +46,10 @@ export type LintReport = {
   consumers: number
   servers: number
 }
-/** `missing` are streams and consumers that could not be listed, `unchecked` other reasons for incomplete checks. */
+/**
+ * `missing` are streams and consumers that could not be listed, `unchecked` other reasons for
+ * incomplete checks.
+ */
 type Result = {report: LintReport; missing?: string[]; unchecked: string[]}
 
 type Options = {
@@ -56,7 +65,11 @@ type Options = {
 const WITHOUT_JETSTREAM = 10039
 
 /** Checks the streams of the account or, in a system account, which has none, the servers. */
-export async function lint(api: JetStreamApi, servers: () => Promise<Servers>, options: Options): Promise<Result> {
+export async function lint(
+  api: JetStreamApi,
+  servers: () => Promise<Servers>,
+  options: Options,
+): Promise<Result> {
   const checks = options.checks.filter((check): check is AccountRule => check in OF_ACCOUNT)
   if (checks.length === 0) return lintServers(await servers(), options)
   try {
@@ -69,11 +82,15 @@ export async function lint(api: JetStreamApi, servers: () => Promise<Servers>, o
   }
 }
 
-async function lintStreams(api: JetStreamApi, options: Options & {checks: AccountRule[]}): Promise<Result> {
+async function lintStreams(
+  api: JetStreamApi,
+  options: Options & {checks: AccountRule[]},
+): Promise<Result> {
   const {stream, checks} = options
   const rules = checks.filter((check): check is StreamRule => check in RULES)
   const findings: LintReport['findings'] = []
   const reports: string[] = []
+
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
     api,
     stream,
@@ -82,24 +99,45 @@ async function lintStreams(api: JetStreamApi, options: Options & {checks: Accoun
       reports.push(...limitReports(setup.stream.config.name, setup.consumers))
       for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
         const {name} = setup.stream.config
-        findings.push(findingOf(check, {object: consumer ? `${name} > ${consumer}` : name, ...problem}, options))
+        findings.push(
+          findingOf(
+            check,
+            {object: consumer ? `${name} > ${consumer}` : name, ...problem},
+            options,
+          ),
+        )
       }
     },
   )
-  if (checks.includes('leader')) for (const problem of silent) findings.push(findingOf('leader', problem, options))
-  if (checks.includes('account'))
-    for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {}))
+
+  if (checks.includes('leader')) {
+    for (const problem of silent) findings.push(findingOf('leader', problem, options))
+  }
+
+  if (checks.includes('account')) {
+    for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
       findings.push(findingOf('account', {object: 'the account', evidence}, options))
+    }
+  }
+
   if (checks.includes('no-dead-letters') && reports.length > 0) {
     const evidence = await findUnrecorded(api, reports, unchecked)
     const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
     if (evidence) findings.push(findingOf('no-dead-letters', {...problem, evidence}, options))
   }
+
   const texts = silent.map(({object, evidence}) => `${object} ${evidence}`)
-  return {report: reportOf(findings, checks, {...seen, servers: 0}), missing: [...texts, ...unlisted], unchecked}
+  return {
+    report: reportOf(findings, checks, {...seen, servers: 0}),
+    missing: [...texts, ...unlisted],
+    unchecked,
+  }
 }
 
-/** Describes the reports that no stream stores. A user who checks one stream may not list the others. */
+/**
+ * Describes the reports that no stream stores. A user who checks one stream may not list the
+ * others.
+ */
 async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: string[]) {
   try {
     const {stores, unreachable} = await listDeadLetterStreams(api)
@@ -119,12 +157,21 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
   const findings = problems.map((problem) => findingOf('monitoring', problem, options))
   const checks = options.checks.filter((check) => check in SERVER_RULES)
   const seen = {streams: 0, consumers: 0, servers: answers.length}
-  return {report: reportOf(findings, checks, seen), unchecked: faults.map((fault) => describeFaults([fault]))}
+  return {
+    report: reportOf(findings, checks, seen),
+    unchecked: faults.map((fault) => describeFaults([fault])),
+  }
 }
 
-function findingOf(check: RuleName, {fix, ...problem}: Problem & Pick<LintProblem, 'fix'>, {flags}: Options) {
+function findingOf(
+  check: RuleName,
+  {fix, ...problem}: Problem & Pick<LintProblem, 'fix'>,
+  {flags}: Options,
+) {
   const {title, why, severity} = ALL[check]
-  const command = fix?.map((words) => ['nats', ...flags, ...words].map(shellWord).join(' ')).join(' && ')
+  const command = fix
+    ?.map((words) => ['nats', ...flags, ...words].map(shellWord).join(' '))
+    .join(' && ')
   return {check, severity, ...problem, title, why, command}
 }
 
@@ -135,20 +182,47 @@ function reportOf(
   seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
 ): LintReport {
   const byName = found.toSorted((a, b) => (a.object < b.object ? -1 : 1))
-  const findings = worstFirst(checks.flatMap((check) => byName.filter((finding) => finding.check === check)))
+  const findings = worstFirst(
+    checks.flatMap((check) => byName.filter((finding) => finding.check === check)),
+  )
   return {status: findings[0]?.severity ?? 'ok', findings, checks, ...seen}
 }
 
-export function renderReport({findings, checks, streams, consumers, servers}: LintReport): Promise<Text> {
+export function renderReport({
+  findings,
+  checks,
+  streams,
+  consumers,
+  servers,
+}: LintReport): Promise<Text> {
   const objects =
-    servers > 0 ? [counted(servers, 'server')] : [counted(streams, 'stream'), counted(consumers, 'consumer')]
+    servers > 0
+      ? [counted(servers, 'server')]
+      : [counted(streams, 'stream'), counted(consumers, 'consumer')]
+
   // The titles include the names for --skip.
-  const named = checks.map((check) => [check, {...ALL[check], title: `${ALL[check].title} (${check})`}])
-  return renderFindings(findings, Object.fromEntries(named), [...objects, counted(checks.length, 'check')].join(', '))
+  const named = checks.map((check) => [
+    check,
+    {...ALL[check], title: `${ALL[check].title} (${check})`},
+  ])
+
+  return renderFindings(
+    findings,
+    Object.fromEntries(named),
+    [...objects, counted(checks.length, 'check')].join(', '),
+  )
 }
 
 const LOCATIONS = ['creds', 'nkey', 'tlscert', 'tlskey', 'tlsca']
-const CONNECTION = ['context', 'no-context', 'server', ...LOCATIONS, 'tlsfirst', 'js-domain', 'js-api-prefix']
+const CONNECTION = [
+  'context',
+  'no-context',
+  'server',
+  ...LOCATIONS,
+  'tlsfirst',
+  'js-domain',
+  'js-api-prefix',
+]
 
 /** Selects the flags that another command needs to reach the same streams, without secrets. */
 export const sameConnection = (given: {[name: string]: unknown}): string[] =>
@@ -156,5 +230,8 @@ export const sameConnection = (given: {[name: string]: unknown}): string[] =>
     const value = given[name]
     if (value === true) return [`--${name}`]
     if (typeof value !== 'string') return []
-    return [`--${name}`, name === 'server' ? maskUrls(value) : LOCATIONS.includes(name) ? shownLocation(value) : value]
+    return [
+      `--${name}`,
+      name === 'server' ? maskUrls(value) : LOCATIONS.includes(name) ? shownLocation(value) : value,
+    ]
   })

@@ -37,8 +37,8 @@ export type AccountRule = StreamRule | keyof typeof ACCOUNT_RULES
 export type RuleName = AccountRule | keyof typeof SERVER_RULES
 
 /**
- * Checks whose problems need attention now: the present state, and mistakes that lose messages or process them twice.
- * `browse` and `server doctor` show them, too.
+ * Checks whose problems need attention now: the present state, and mistakes that lose messages or
+ * process them twice. `browse` and `server doctor` show them, too.
  */
 export const URGENT = (Object.keys(RULES) as StreamRule[]).filter(
   (check) => check in STATE_RULES || RULES[check].severity === 'critical',
@@ -58,9 +58,15 @@ export type StreamProblem = LintProblem & {check: StreamRule; severity: Severity
  *
  * @param idle milliseconds after which an unused consumer is a problem
  */
-export function findProblems(setup: LintSetup, checks: StreamRule[], {idle = Infinity} = {}): StreamProblem[] {
+export function findProblems(
+  setup: LintSetup,
+  checks: StreamRule[],
+  {idle = Infinity} = {},
+): StreamProblem[] {
   // The configuration of a sealed stream is final.
-  const useful = setup.stream.config.sealed ? checks.filter((check) => check in STATE_RULES) : checks
+  const useful = setup.stream.config.sealed
+    ? checks.filter((check) => check in STATE_RULES)
+    : checks
   const found = useful.flatMap((check) => {
     const {find, severity} = RULES[check]
     return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
@@ -73,7 +79,9 @@ export function findProblems(setup: LintSetup, checks: StreamRule[], {idle = Inf
 /** Rules about configurations that are never useful. */
 const ALWAYS_WRONG: StreamRule[] = ['even-replicas', 'tokens', 'ack-pending']
 
-/** Warnings about the configuration of a stream. With `before`, only those that the change caused. */
+/**
+ * Warnings about the configuration of a stream. With `before`, only those that the change caused.
+ */
 export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
   const known = before ? streamAdvice(before) : []
   return adviceOn(createLintSetup(info, [])).filter((advice) => !known.includes(advice))

@@ -11,7 +11,12 @@ import type {CheckVerdict} from '../status.ts'
 
 const TRANSFORM = {src: '', dest: ''}
 /** A mirror or source. */
-export const ORIGIN = {name: '', filter_subject: '', subject_transforms: [TRANSFORM], external: {api: ''}}
+export const ORIGIN = {
+  name: '',
+  filter_subject: '',
+  subject_transforms: [TRANSFORM],
+  external: {api: ''},
+}
 
 /** The fields of a stream that rules need. Mirrors and sources keep all fields, see `ORIGIN`. */
 export const STREAM = {
@@ -57,7 +62,9 @@ export const CONSUMER = {
     max_deliver: -1,
     max_ack_pending: -1,
     max_batch: 0,
-    /** Since 2.14, servers set this on their own consumers, which copy messages into another stream. */
+    /**
+     * Since 2.14, servers set this on their own consumers, which copy messages into another stream.
+     */
     sourcing: false,
   },
   delivered: PROGRESS,
@@ -71,7 +78,10 @@ export const CONSUMER = {
 }
 export type Consumer = typeof CONSUMER
 
-/** A subject that a stream copies from another domain, although a second stream of this domain stores it, too. */
+/**
+ * A subject that a stream copies from another domain, although a second stream of this domain
+ * stores it, too.
+ */
 export type Twin = {
   subject: string
   /** The stream with the original messages, and its domain. */
@@ -81,8 +91,14 @@ export type Twin = {
   store: {name: string; subjects: string[]}
 }
 
-/** A problem that `stream info` or `consumer info` reports as well, or a reached threshold in the metadata. */
-export type StateProblem = Omit<HealthProblem, 'check'> & {check: HealthCheck | 'thresholds'; consumer?: string}
+/**
+ * A problem that `stream info` or `consumer info` reports as well, or a reached threshold in the
+ * metadata.
+ */
+export type StateProblem = Omit<HealthProblem, 'check'> & {
+  check: HealthCheck | 'thresholds'
+  consumer?: string
+}
 
 /** A stream with everything that the rules need. */
 export type LintSetup = {
@@ -99,7 +115,9 @@ export type LintSetup = {
 
 const alertsIn = ({statuses}: CheckVerdict): StateProblem[] =>
   statuses.flatMap(({level, text: evidence}) =>
-    level === 'ok' ? [] : [{check: 'thresholds', severity: level === 'critical' ? level : 'warning', evidence}],
+    level === 'ok'
+      ? []
+      : [{check: 'thresholds', severity: level === 'critical' ? level : 'warning', evidence}],
   )
 
 /** @param more facts that the server does not report with the stream */
@@ -115,6 +133,7 @@ export function createLintSetup(
       consumer: consumer.name,
     })),
   )
+
   return {
     stream: pick(info as unknown as LintedStream, STREAM),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
@@ -135,17 +154,31 @@ export type LintProblem = Omit<Problem, 'object'> & {
 /** @param idle milliseconds after which an unused consumer is a problem */
 export type Find = (setup: LintSetup, options: {idle: number}) => LintProblem[]
 
-/** A rule, with the problem that it finds and its effect. Critical problems lose messages or process them twice. */
+/**
+ * A rule, with the problem that it finds and its effect. Critical problems lose messages or process
+ * them twice.
+ */
 export type Rule = Required<CheckText> & {severity: Severity; find: Find}
 
-export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({severity, title, why, find})
+export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({
+  severity,
+  title,
+  why,
+  find,
+})
 
 /** The subject filters of a consumer; empty if it receives everything. */
-export const listFilters = ({config: {filter_subject: one, filter_subjects: many}}: Pick<Consumer, 'config'>) =>
-  one ? [one] : many
+export const listFilters = ({
+  config: {filter_subject: one, filter_subjects: many},
+}: Pick<Consumer, 'config'>) => (one ? [one] : many)
 
 /** Creates the words of a command. Names with a leading dash follow `--`. */
-export const command = (topic: string, verb: string, names: string[], ...flags: string[]): string[] =>
+export const command = (
+  topic: string,
+  verb: string,
+  names: string[],
+  ...flags: string[]
+): string[] =>
   names.some((name) => name.startsWith('-'))
     ? [topic, verb, ...flags, '--', ...names]
     : [topic, verb, ...names, ...flags]

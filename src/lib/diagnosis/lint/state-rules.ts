@@ -73,7 +73,9 @@ export const STATE_RULES = {
     'Consumers that deliver messages again',
     'Clients fail to process these messages, or take longer than the ack wait.',
   ),
-  paused: ofState('paused', 'warning', 'Paused consumers', 'They deliver nothing until then.', {consumer: 'resume'}),
+  paused: ofState('paused', 'warning', 'Paused consumers', 'They deliver nothing until then.', {
+    consumer: 'resume',
+  }),
   thresholds: ofState(
     'thresholds',
     'warning',

@@ -17,15 +17,23 @@ const MANY_CONSUMERS = 100
 const MANY_REVISIONS = 1000
 const GIB = 2 ** 30
 
-/** Creates a warning about a stream. Its function returns the evidence, and the flags that fix the stream. */
+/**
+ * Creates a warning about a stream. Its function returns the evidence, and the flags that fix the
+ * stream.
+ */
 const ofStream = (
   title: string,
   why: string,
-  find: (stream: LintedStream, setup: LintSetup) => [evidence: string, ...flags: string[]] | undefined,
+  find: (
+    stream: LintedStream,
+    setup: LintSetup,
+  ) => [evidence: string, ...flags: string[]] | undefined,
 ): Rule =>
   rule('warning', title, why, (setup) => {
     const [evidence, ...flags] = find(setup.stream, setup) ?? []
-    return evidence ? [{evidence, fix: [command('stream', 'edit', [setup.stream.config.name], ...flags)]}] : []
+    return evidence
+      ? [{evidence, fix: [command('stream', 'edit', [setup.stream.config.name], ...flags)]}]
+      : []
   })
 
 const subjectsOf = (consumer: Consumer) => {
@@ -33,50 +41,77 @@ const subjectsOf = (consumer: Consumer) => {
   return filters.length > 0 ? filters : ['>']
 }
 
-/** The command that removes shared subjects from `consumer`; undefined if `other` does not cover them completely. */
+/**
+ * The command that removes shared subjects from `consumer`; undefined if `other` does not cover
+ * them completely.
+ */
 function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintProblem['fix'] {
   const others = subjectsOf(other)
   const isShared = (subject: string) => others.some((one) => overlap(subject, one))
-  const [shared, own] = [subjectsOf(consumer).filter(isShared), listFilters(consumer).filter((one) => !isShared(one))]
+  const shared = subjectsOf(consumer).filter(isShared)
+  const own = listFilters(consumer).filter((one) => !isShared(one))
   if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
+
   const names = [stream, consumer.name]
   return [
-    own.length > 0 ? command('consumer', 'edit', names, '--filter', own.join(',')) : command('consumer', 'rm', names),
+    own.length > 0
+      ? command('consumer', 'edit', names, '--filter', own.join(','))
+      : command('consumer', 'rm', names),
   ]
 }
 
-/** Finds two sources that copy the same messages from a stream. The server only refuses equal filters. */
+/**
+ * Finds two sources that copy the same messages from a stream. The server only refuses equal
+ * filters.
+ */
 function doubled({config: {name, sources}}: LintedStream): LintProblem[] {
   const read = sources.map((source) => conform(source as unknown, ORIGIN))
-  for (const [i, one] of read.entries())
+  for (const [i, one] of read.entries()) {
     for (const [j, other] of read.entries()) {
-      const [a, b] = [one.filter_subject || '>', other.filter_subject || '>']
+      const a = one.filter_subject || '>'
+      const b = other.filter_subject || '>'
       const isSame = one.name === other.name && one.external.api === other.external.api
+
       // With transforms, the copies have other subjects, which may be intended.
       const isPlain = one.subject_transforms.length + other.subject_transforms.length === 0
       if (j <= i || !isSame || !isPlain || !overlap(a, b)) continue
+
       const all = spanning(a, b)
       const joined = {...sources[i]!, filter_subject: all === '>' ? undefined : all}
       const left = sources.map((source, n) => (n === i ? joined : source)).filter((_, n) => n !== j)
-      const fix = [command('stream', 'edit', [name], ...left.flatMap((source) => ['--source', wordOf(source)]))]
+      const fix = [
+        command(
+          'stream',
+          'edit',
+          [name],
+          ...left.flatMap((source) => ['--source', wordOf(source)]),
+        ),
+      ]
       return [{evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${one.name}`, fix}]
     }
+  }
   return []
 }
 
 /** Formats a source for the flag: its name, or JSON if it has other settings. */
 const wordOf = (source: {name: string}): string =>
-  Object.values(source).filter((value) => value !== undefined).length > 1 ? toJson(source) : source.name
+  Object.values(source).filter((value) => value !== undefined).length > 1
+    ? toJson(source)
+    : source.name
 
 /** The narrowest subject that covers two overlapping subjects. */
 function spanning(one: string, other: string): string {
-  const [a, b] = [one.split('.'), other.split('.')]
+  const a = one.split('.')
+  const b = other.split('.')
   const rest = a.findIndex((token, i) => token === '>' || b[i] === '>')
   const tokens = a.map((token, i) => (token === b[i] ? token : '*'))
   return (rest < 0 ? tokens : [...tokens.slice(0, rest), '>']).join('.')
 }
 
-/** Finds messages that the stream copies from another domain, although a stream of its own domain stores them, too. */
+/**
+ * Finds messages that the stream copies from another domain, although a stream of its own domain
+ * stores them, too.
+ */
 const twice = ({twins, domain}: LintSetup): LintProblem[] =>
   twins.map(({subject, origin, domain: there, store: {name, subjects}}) => {
     const apart = subjects.map((own) => (overlap(own, subject) ? `${domain}.${own}` : own))
@@ -100,7 +135,10 @@ export const STREAM_RULES = {
           fix: [command('consumer', 'add', [stream.config.name, 'WORKER'], '--pull', '--defaults')],
         })),
   ),
-  /** Servers refuse to create such consumers, but some versions allow changing existing consumers in this way. */
+  /**
+   * Servers refuse to create such consumers, but some versions allow changing existing consumers in
+   * this way.
+   */
   'work-queue': rule(
     'critical',
     'Work queues with consumers that receive the same messages',
@@ -113,9 +151,12 @@ export const STREAM_RULES = {
           const others = subjectsOf(other)
           const shared = subjects.filter((subject) => others.some((one) => overlap(subject, one)))
           if (shared.length === 0) continue
+
           const [first] = shared
           const narrow = others.find((one) => covers(first!, one)) ?? first
-          const fix = withoutShared(config.name, consumer, other) ?? withoutShared(config.name, other, consumer)
+          const fix =
+            withoutShared(config.name, consumer, other) ??
+            withoutShared(config.name, other, consumer)
           return [{evidence: `${other.name} and ${consumer.name} both receive ${narrow}`, fix}]
         }
         return []
@@ -135,11 +176,18 @@ export const STREAM_RULES = {
     ({config, state}) => {
       const all = [config.max_age, config.max_msgs, config.max_bytes, config.max_msgs_per_subject]
       if (/^(KV|OBJ)_/.test(config.name) || all.some((limit) => limit > 0)) return
+
       const size = 2 ** Math.ceil(Math.log2(Math.max(1, (2 * Number(state.bytes)) / GIB)))
       // Pending work must not be dropped, so publishers get an error instead.
       const discard = config.retention === 'limits' ? [] : ['--discard', 'new']
       const content = `has ${counted(state.messages, 'message')}, ${bytes(state.bytes)}`
-      return [state.messages > 0 ? content : 'is still empty', '--max-bytes', `${size}GiB`, ...discard]
+
+      return [
+        state.messages > 0 ? content : 'is still empty',
+        '--max-bytes',
+        `${size}GiB`,
+        ...discard,
+      ]
     },
   ),
   /** A cluster with JetStream has at least three servers. */
@@ -162,10 +210,16 @@ export const STREAM_RULES = {
     'Clients create new ones instead of reusing one. A limit protects the servers.',
     ({config}, {consumers}) => {
       const abandoned = consumers.filter(
-        (consumer) => !consumer.config.durable_name && !consumer.push_bound && consumer.num_waiting === 0,
+        (consumer) =>
+          !consumer.config.durable_name && !consumer.push_bound && consumer.num_waiting === 0,
       )
       if (abandoned.length < MANY_CONSUMERS || config.max_consumers > 0) return
-      return [`has ${number(abandoned.length)} without a client`, '--max-consumers', String(2 * consumers.length)]
+
+      return [
+        `has ${number(abandoned.length)} without a client`,
+        '--max-consumers',
+        String(2 * consumers.length),
+      ]
     },
   ),
   /** Finds streams whose limits removed messages that are younger than the window. */
@@ -175,11 +229,15 @@ export const STREAM_RULES = {
     (stream) => {
       const {config, state} = stream
       const window = config.duplicate_window
-      const isFull = isNearLimit(state.messages, config.max_msgs) || isNearLimit(state.bytes, config.max_bytes)
+      const isFull =
+        isNearLimit(state.messages, config.max_msgs) || isNearLimit(state.bytes, config.max_bytes)
       if (config.retention !== 'limits' || !isFull || !isTime(state.first_ts)) return
-      const kept = Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
+
+      const kept =
+        Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
       const enough = Math.max(DUPLICATE_WINDOW, kept)
       if (window <= enough) return
+
       const evidence = `remembers IDs for ${span(window)}, and keeps messages for ${span(kept)}`
       return [evidence, '--dupe-window', formatNanoseconds(enough)]
     },
@@ -191,8 +249,11 @@ export const STREAM_RULES = {
       const split = subjects.map((subject) => subject.split('.'))
       const longest = split.reduce((most, {length}) => Math.max(most, length), 0)
       if (longest <= MAX_TOKENS) return
+
       const shorter = split.map((subject) =>
-        subject.length > MAX_TOKENS ? [...subject.slice(0, MAX_TOKENS - 1), '>'].join('.') : subject.join('.'),
+        subject.length > MAX_TOKENS
+          ? [...subject.slice(0, MAX_TOKENS - 1), '>'].join('.')
+          : subject.join('.'),
       )
       return [`has a subject with ${longest} tokens`, '--subjects', [...new Set(shorter)].join(',')]
     },
@@ -201,11 +262,17 @@ export const STREAM_RULES = {
     'Buckets with mostly old revisions',
     'They use storage on each replica and slow down reading the history.',
     ({config, state}) => {
-      const [values, keys] = [Number(state.messages), Number(state.num_subjects)]
+      const values = Number(state.messages)
+      const keys = Number(state.num_subjects)
       const old = values - keys
       if (!config.name.startsWith('KV_') || old < MANY_REVISIONS || values < 10 * keys) return
+
       const evidence = `keeps ${number(config.max_msgs_per_subject)} revisions of a key`
-      return [`${evidence}: ${number(old)} of its ${number(values)} values are old`, '--max-msgs-per-subject', '5']
+      return [
+        `${evidence}: ${number(old)} of its ${number(values)} values are old`,
+        '--max-msgs-per-subject',
+        '5',
+      ]
     },
   ),
   orphans: rule(

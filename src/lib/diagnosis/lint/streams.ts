@@ -4,7 +4,12 @@ import {JetStreamApi, readDomain} from '../../jetstream/api.ts'
 import {OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
-import {listReachableStreams, type StreamInfo, streamInfo, streamNames} from '../../jetstream/streams.ts'
+import {
+  listReachableStreams,
+  type StreamInfo,
+  streamInfo,
+  streamNames,
+} from '../../jetstream/streams.ts'
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {serverClock} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
@@ -44,10 +49,19 @@ export async function inspectStreams(
       ? await listReachableStreams(api)
       : {items: [await streamInfo(api, name)], missing: [], offline: {}}
   const streams = listing.items.filter(({config}) => !config.name.startsWith('$'))
-  const seen: Seen = {streams: streams.length, consumers: 0, silent: silentIn(listing), unlisted: [], unchecked: []}
+
+  const seen: Seen = {
+    streams: streams.length,
+    consumers: 0,
+    silent: silentIn(listing),
+    unlisted: [],
+    unchecked: [],
+  }
+
   const domain = domainOf(api)
   await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
-    const consumers = info.state.consumer_count > 0 ? await consumersOf(api, info.config.name, seen) : []
+    const consumers =
+      info.state.consumer_count > 0 ? await consumersOf(api, info.config.name, seen) : []
     seen.consumers += consumers.length
     const twins = await twinsOf(api, info, domain)
     const orphans = readsChunks ? await abandonedChunks(api, info, seen.unchecked) : []
@@ -79,25 +93,48 @@ function domainOf({prefix, connection}: JetStreamApi): string {
 
 /** Finds streams of our domain with subjects that this stream copies from other domains. */
 async function twinsOf(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
-  const origins = [config.mirror, ...(config.sources ?? [])].map((origin) => conform(origin as unknown, ORIGIN))
-  const twins = origins.map(async ({name: origin, filter_subject, subject_transforms, external}): Promise<Twin[]> => {
-    const domain = readDomain(external.api)
-    if (!domain || domain === ours || subject_transforms.length > 0) return []
-    const timeout = Math.min(DOMAIN_TIMEOUT, api.timeout)
-    const other = new JetStreamApi(api.connection, {prefix: external.api, timeout})
-    const subjects = filter_subject ? [filter_subject] : ((await streamInfo(other, origin)).config.subjects ?? [])
-    const found = subjects.map(async (subject) => {
-      const stores = await Promise.all((await streamNames(api, subject)).map((name) => streamInfo(api, name)))
-      return stores.map(({config: {name, subjects = []}}) => ({subject, origin, domain, store: {name, subjects}}))
-    })
-    return (await Promise.all(found)).flat()
-  })
+  const origins = [config.mirror, ...(config.sources ?? [])].map((origin) =>
+    conform(origin as unknown, ORIGIN),
+  )
+  const twins = origins.map(
+    async ({name: origin, filter_subject, subject_transforms, external}): Promise<Twin[]> => {
+      const domain = readDomain(external.api)
+      if (!domain || domain === ours || subject_transforms.length > 0) return []
+
+      const timeout = Math.min(DOMAIN_TIMEOUT, api.timeout)
+      const other = new JetStreamApi(api.connection, {prefix: external.api, timeout})
+      const subjects = filter_subject
+        ? [filter_subject]
+        : ((await streamInfo(other, origin)).config.subjects ?? [])
+
+      const found = subjects.map(async (subject) => {
+        const stores = await Promise.all(
+          (await streamNames(api, subject)).map((name) => streamInfo(api, name)),
+        )
+        return stores.map(({config: {name, subjects = []}}) => ({
+          subject,
+          origin,
+          domain,
+          store: {name, subjects},
+        }))
+      })
+      return (await Promise.all(found)).flat()
+    },
+  )
+
   // A domain that cannot be reached is skipped.
   return (await Promise.all(twins.map((twin) => twin.catch(() => [])))).flat()
 }
 
-/** Finds chunks of interrupted uploads in an object store. Skips new chunks, whose upload may still be in progress. */
-export async function abandonedChunks(api: JetStreamApi, info: StreamInfo, unchecked: string[]): Promise<Orphan[]> {
+/**
+ * Finds chunks of interrupted uploads in an object store. Skips new chunks, whose upload may still
+ * be in progress.
+ */
+export async function abandonedChunks(
+  api: JetStreamApi,
+  info: StreamInfo,
+  unchecked: string[],
+): Promise<Orphan[]> {
   const bucket = toBucketName(OBJECT, info.config.name)
   if (bucket === undefined) return []
   try {

@@ -1,7 +1,13 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {ApiError, type JetStreamApi} from '../api.ts'
-import {type Conversions, changesByFlags, checkConfig, differences, type Fields} from '../config/fields.ts'
+import {
+  type Conversions,
+  changesByFlags,
+  checkConfig,
+  differences,
+  type Fields,
+} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream, checkTransforms, STREAM_FIELDS} from '../config/stream-fields.ts'
 import type {Announcement} from '../loss/announcement.ts'
@@ -23,7 +29,9 @@ export const BUCKET_FIELDS: Fields = {
   // Older servers ignore subject transforms, and would keep the subjects of the source bucket.
   sources: {...STREAM_FIELDS.sources!, since: '2.10.0'},
   compression: {...STREAM_FIELDS.compression!, flag: 'compress'},
-  placement: {kind: {fields: {cluster: {kind: 'text', flag: 'cluster'}, tags: {kind: 'texts', flag: 'tags'}}}},
+  placement: {
+    kind: {fields: {cluster: {kind: 'text', flag: 'cluster'}, tags: {kind: 'texts', flag: 'tags'}}},
+  },
   subject_delete_marker_ttl: {...STREAM_FIELDS.subject_delete_marker_ttl!, flag: 'marker-ttl'},
   allow_msg_ttl: {...STREAM_FIELDS.allow_msg_ttl!, flag: 'marker-ttl'},
 }
@@ -34,11 +42,16 @@ const CONVERSIONS: Conversions = {
   num_replicas: (count: number) => count || 1,
   compression: (isOn: boolean) => (isOn ? 's2' : 'none'),
   // Servers cannot disable it again.
-  allow_msg_ttl: (markerTtl: Integer, config: StreamConfig) => markerTtl > 0 || config.allow_msg_ttl === true,
+  allow_msg_ttl: (markerTtl: Integer, config: StreamConfig) =>
+    markerTtl > 0 || config.allow_msg_ttl === true,
 }
 
 /** Changes the settings that are given as flags of a bucket, and no others. */
-export function applyBucketOptions(before: StreamConfig, options: BucketOptions, conversions: Conversions = {}) {
+export function applyBucketOptions(
+  before: StreamConfig,
+  options: BucketOptions,
+  conversions: Conversions = {},
+) {
   const changes = changesByFlags(before, options, BUCKET_FIELDS, {...CONVERSIONS, ...conversions})
   const config = changeStream(before, changes)
   checkTransforms(config, before)
@@ -48,9 +61,11 @@ export function applyBucketOptions(before: StreamConfig, options: BucketOptions,
 const CLIENT_SPECIFIC = ['deny_delete', 'allow_direct', 'duplicate_window']
 
 /**
- * Creates a bucket. An existing one with the same configuration is left unchanged, whichever client created it.
+ * Creates a bucket. An existing one with the same configuration is left unchanged, whichever client
+ * created it.
  *
- * @throws CliError (8) that names the differences if the bucket exists with other settings; as createStream
+ * @throws CliError (8) that names the differences if the bucket exists with other settings; as
+ *   createStream
  */
 export async function createBucket(
   api: JetStreamApi,
@@ -67,22 +82,32 @@ export async function createBucket(
   } catch (error) {
     if (!(error instanceof ApiError) || error.errCode !== NAME_IN_USE) throw error
   }
+
   const bucket = toBucketName(kind, config.name)!
   const info = await bucketInfo(api, kind, bucket)
   const differing = differences(withoutServerMetadata(info.config), config, BUCKET_FIELDS).filter(
     ({field}) => !CLIENT_SPECIFIC.includes(field),
   )
   if (differing.length === 0) return info
-  const flagOf = (field: string) => (BUCKET_FIELDS[field]?.flag ? `--${BUCKET_FIELDS[field].flag}` : field)
+
+  const flagOf = (field: string) =>
+    BUCKET_FIELDS[field]?.flag ? `--${BUCKET_FIELDS[field].flag}` : field
   const names = new Set(differing.map(({field}) => flagOf(field)))
-  throw new CliError(`bucket ${bucket} already exists, with other settings: ${[...names].join(', ')}`, {
-    exitCode: ExitCode.Conflict,
-    hint: `bucket name already in use; see its settings: nats ${kind.topic} info ${bucket}; change them: nats ${kind.topic} edit ${bucket}`,
-    result: {bucket, differences: differing},
-  })
+  throw new CliError(
+    `bucket ${bucket} already exists, with other settings: ${[...names].join(', ')}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: `bucket name already in use; see its settings: nats ${kind.topic} info ${bucket}; change them: nats ${kind.topic} edit ${bucket}`,
+      result: {bucket, differences: differing},
+    },
+  )
 }
 
-/** Updates a bucket, unless nothing differs. @throws as updateStream */
+/**
+ * Updates a bucket, unless nothing differs.
+ *
+ * @throws as updateStream
+ */
 export async function updateBucket(
   api: JetStreamApi,
   before: StreamInfo,
@@ -91,7 +116,10 @@ export async function updateBucket(
 ): Promise<StreamInfo> {
   checkConfig(config, BUCKET_FIELDS)
   if (differences(before.config, config, BUCKET_FIELDS).length === 0) return before
-  return withCluster(api, await updateStream(api, before.config, config, announcement, BUCKET_FIELDS))
+  return withCluster(
+    api,
+    await updateStream(api, before.config, config, announcement, BUCKET_FIELDS),
+  )
 }
 
 /** Adds the name of the server, which servers without a cluster omit after a change. */

@@ -30,38 +30,59 @@ function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo): Bucket 
     info,
     subject: (key: string) => prefix + key,
     targetSubject: (key: string) => targetPrefix + key,
-    keyOf: (subject: string) => (subject.startsWith(prefix) ? subject.slice(prefix.length) : undefined),
+    keyOf: (subject: string) =>
+      subject.startsWith(prefix) ? subject.slice(prefix.length) : undefined,
   }
 }
 
 export const Bucket = {
-  /** Looks up a bucket. @throws NotFoundError (3) if it does not exist; UsageError for an invalid name */
-  open: async (api: JetStreamApi, name: string) => bucketWith(api, name, await ifPermitted(bucketInfo(api, KV, name))),
-  of: (api: JetStreamApi, info: StreamInfo): Bucket => bucketWith(api, toBucketName(KV, info.config.name)!, info),
+  /**
+   * Looks up a bucket.
+   *
+   * @throws NotFoundError (3) if it does not exist; UsageError for an invalid name
+   */
+  open: async (api: JetStreamApi, name: string) =>
+    bucketWith(api, name, await ifPermitted(bucketInfo(api, KV, name))),
+  of: (api: JetStreamApi, info: StreamInfo): Bucket =>
+    bucketWith(api, toBucketName(KV, info.config.name)!, info),
   /** Assumes an ordinary bucket, without looking it up. */
   assume: (api: JetStreamApi, name: string): Bucket => bucketWith(api, name),
 }
 
 /**
- * A mirror stores keys under the subjects of its origin, unless it transforms them. Like the Go client, we publish
- * values to the origin, through the API of its domain or the API prefix in use.
+ * A mirror stores keys under the subjects of its origin, unless it transforms them. Like the Go
+ * client, we publish values to the origin, through the API of its domain or the API prefix in use.
  */
-function prefixesOf(api: JetStreamApi, name: string, config?: StreamConfig): {prefix: string; targetPrefix: string} {
+function prefixesOf(
+  api: JetStreamApi,
+  name: string,
+  config?: StreamConfig,
+): {prefix: string; targetPrefix: string} {
   const own = `$KV.${name}.`
   const apiPrefix = api.isForeign ? `${api.prefix}.` : ''
   const mirror = config?.mirror
   if (!mirror) return {prefix: own, targetPrefix: apiPrefix + own}
+
   const {external, subject_transforms: transforms} = mirror
   const origin = `$KV.${toBucketName(KV, mirror.name) ?? name}.`
   const dest = transforms?.find(({dest}) => dest?.startsWith('$KV.'))?.dest
   const [, renamed = origin] = /^(\$KV\.[^.]+\.)/.exec(dest ?? '') ?? []
-  return {prefix: renamed, targetPrefix: external?.api ? `${external.api}.${origin}` : apiPrefix + origin}
+  return {
+    prefix: renamed,
+    targetPrefix: external?.api ? `${external.api}.${origin}` : apiPrefix + origin,
+  }
 }
 
 export type KeyOperation = 'PUT' | 'DELETE' | 'PURGE'
 
-/** Reads the operation from headers of clients (KV-Operation, ADR-8) and of the server (Nats-Marker-Reason, ADR-43). */
-export function readOperation(headers: HeaderList | undefined): {operation: KeyOperation; marker?: string} {
+/**
+ * Reads the operation from headers of clients (KV-Operation, ADR-8) and of the server
+ * (Nats-Marker-Reason, ADR-43).
+ */
+export function readOperation(headers: HeaderList | undefined): {
+  operation: KeyOperation
+  marker?: string
+} {
   const value = (wanted: string) => headers?.find(([name]) => name === wanted)?.[1]
   const operation = value('KV-Operation')
   const marker = value('Nats-Marker-Reason')

@@ -21,17 +21,35 @@ export type BucketKind = {
   label: string
 }
 
-export const KV: BucketKind = {topic: 'kv', prefix: 'KV_', title: 'Key-Value Store', label: 'Key-Value'}
-export const OBJECT: BucketKind = {topic: 'object', prefix: 'OBJ_', title: 'Object Store', label: 'Object Store'}
+export const KV: BucketKind = {
+  topic: 'kv',
+  prefix: 'KV_',
+  title: 'Key-Value Store',
+  label: 'Key-Value',
+}
+export const OBJECT: BucketKind = {
+  topic: 'object',
+  prefix: 'OBJ_',
+  title: 'Object Store',
+  label: 'Object Store',
+}
 
 /** @throws UsageError for an invalid bucket name (ADR-8, ADR-20) */
 export function checkBucket(name: string): string {
   if (/^[\w-]+$/.test(name)) return name
-  throw new UsageError(`${quote(name)} is not a valid bucket name`, 'a name has letters, digits, _ and - only')
+  throw new UsageError(
+    `${quote(name)} is not a valid bucket name`,
+    'a name has letters, digits, _ and - only',
+  )
 }
 
-/** The stream of a bucket. @throws as checkBucket */
-export const toStreamName = ({prefix}: BucketKind, bucket: string): string => prefix + checkBucket(bucket)
+/**
+ * The stream of a bucket.
+ *
+ * @throws as checkBucket
+ */
+export const toStreamName = ({prefix}: BucketKind, bucket: string): string =>
+  prefix + checkBucket(bucket)
 
 /** The bucket of a stream; undefined if it is not a bucket of this kind. */
 export const toBucketName = ({prefix}: BucketKind, stream: string): string | undefined =>
@@ -40,9 +58,16 @@ export const toBucketName = ({prefix}: BucketKind, stream: string): string | und
 export const noBucket = (kind: BucketKind, bucket: string): NotFoundError =>
   new NotFoundError(`bucket not found: ${bucket}`, `\`nats ${kind.topic} ls\` lists the buckets`)
 
-/** Configuration and state of a bucket. @throws NotFoundError (3) if it does not exist; as checkBucket */
-export const bucketInfo = async (api: JetStreamApi, kind: BucketKind, bucket: string): Promise<StreamInfo> =>
-  ofBucket(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
+/**
+ * Configuration and state of a bucket.
+ *
+ * @throws NotFoundError (3) if it does not exist; as checkBucket
+ */
+export const bucketInfo = async (
+  api: JetStreamApi,
+  kind: BucketKind,
+  bucket: string,
+): Promise<StreamInfo> => ofBucket(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
 
 const NO_STREAM = 10059
 
@@ -59,12 +84,18 @@ export const bucketNames = async (api: JetStreamApi, kind: BucketKind): Promise<
 /**
  * Returns the given name, or prompts for a bucket.
  *
- * @throws UsageError if there is neither a name nor a terminal; NotFoundError (3) if there are no buckets
+ * @throws UsageError if there is neither a name nor a terminal; NotFoundError (3) if there are no
+ *   buckets
  */
-export async function pickBucket(api: JetStreamApi, kind: BucketKind, name: string | undefined): Promise<string> {
+export async function pickBucket(
+  api: JetStreamApi,
+  kind: BucketKind,
+  name: string | undefined,
+): Promise<string> {
   if (name !== undefined) return name
-  if (!isInputTerminal())
+  if (!isInputTerminal()) {
     throw new UsageError('no bucket given', `name the bucket; \`nats ${kind.topic} ls\` lists them`)
+  }
   const names = await bucketNames(api, kind)
   if (names.length === 0) throw new NotFoundError(`there are no ${kind.title} buckets`)
   return pickName('Select a Bucket', names)
@@ -86,19 +117,28 @@ export const removalFlags = (name: string) => ({
  * @throws UsageError for a name together with --whole
  */
 export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): boolean {
-  if (name !== undefined && whole)
+  if (name !== undefined && whole) {
     throw new UsageError(
       `--whole deletes the bucket, and ${quote(name)} names something in it`,
       'leave out one of them',
     )
+  }
   return name === undefined
 }
 
-/** As infoForRemoval. @throws NotFoundError (3) if there is no such bucket */
+/**
+ * As infoForRemoval.
+ *
+ * @throws NotFoundError (3) if there is no such bucket
+ */
 export const bucketForRemoval = (api: JetStreamApi, kind: BucketKind, bucket: string) =>
   ofBucket(kind, bucket, infoForRemoval(api, toStreamName(kind, bucket)))
 
-/** As removeStream. @throws NotFoundError (3) if there is no such bucket */
+/**
+ * As removeStream.
+ *
+ * @throws NotFoundError (3) if there is no such bucket
+ */
 export const removeBucket = (
   api: JetStreamApi,
   kind: BucketKind,
@@ -130,7 +170,11 @@ export async function purgeSubjects(
 ): Promise<Integer[]> {
   const counts = requests.map((): Integer => 0)
   await forEachConcurrently(requests.entries(), CONCURRENCY, async ([i, request]) => {
-    counts[i] = await ofBucket(kind, bucket, purgeStream(api, toStreamName(kind, bucket), request, announcement))
+    counts[i] = await ofBucket(
+      kind,
+      bucket,
+      purgeStream(api, toStreamName(kind, bucket), request, announcement),
+    )
   })
   return counts
 }

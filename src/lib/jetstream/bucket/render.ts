@@ -39,6 +39,7 @@ export async function listBuckets(
     if (found.length > 0) log(found.join('\n'))
     return found
   }
+
   const listing = await listReachableStreams(api)
   const buckets = listing.items
     .flatMap((info) => {
@@ -46,10 +47,12 @@ export async function listBuckets(
       return bucket === undefined ? [] : [{bucket, ...info}]
     })
     .sort((a, b) => compareIntegers(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
+
   const missing = describeMissing(listing, (stream) => toBucketName(kind, stream))
 
   if (buckets.length > 0) log(styled`${renderBuckets(kind, buckets)}\n`)
   else if (missing.length === 0) log(`No ${kind.label} buckets found`)
+
   checkComplete(missing, buckets)
   return buckets
 }
@@ -61,8 +64,23 @@ function renderBuckets(kind: BucketKind, buckets: (StreamInfo & {bucket: string}
     const {bucket, config, created, state} = info
     const counts = hasValues ? [number(state.messages)] : []
     const last = age(state.last_ts, serverClock(info))
-    return [bucket, config.description ?? '', localTime(created), bytes(state.bytes), ...counts, last]
+    return [
+      bucket,
+      config.description ?? '',
+      localTime(created),
+      bytes(state.bytes),
+      ...counts,
+      last,
+    ]
   })
-  const head = ['Bucket', 'Description', 'Created', 'Size', ...(hasValues ? ['Values'] : []), 'Last Update']
+
+  const head = [
+    'Bucket',
+    'Description',
+    'Created',
+    'Size',
+    ...(hasValues ? ['Values'] : []),
+    'Last Update',
+  ]
   return renderTable(`${kind.label} Buckets`, head, rows, {shorten: [1], drop: [2, 1]})
 }

@@ -6,7 +6,13 @@ import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
 import {compare, parseSemVer} from '../../wire/internals.ts'
 import {ApiError, isObject, type JetStreamApi, type Json} from '../api.ts'
-import {type Announcement, type Forecast, type LossPlan, reportForecasts, toLossRecord} from '../loss/announcement.ts'
+import {
+  type Announcement,
+  type Forecast,
+  type LossPlan,
+  reportForecasts,
+  toLossRecord,
+} from '../loss/announcement.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import type {StreamConfig} from '../streams.ts'
 import {
@@ -34,7 +40,8 @@ export const changeFlags = (kind: 'stream' | 'consumer') => ({
   interactive: Flags.boolean({
     char: 'i' as const,
     allowNo: true,
-    summary: 'Edit the configuration as YAML in $VISUAL, $EDITOR or vi (the default in a terminal without other flags)',
+    summary:
+      'Edit the configuration as YAML in $VISUAL, $EDITOR or vi (the default in a terminal without other flags)',
   }),
   'dry-run': Flags.boolean({summary: 'Show the differences without applying them'}),
   force,
@@ -47,10 +54,17 @@ export const changeFlags = (kind: 'stream' | 'consumer') => ({
  */
 export function wantsEditor(given: Set<string>, interactive?: boolean): boolean {
   const other = ['all', 'force', ...Object.keys(globalFlags)]
-  return interactive ?? (isInputTerminal() && isOutputTerminal() && [...given].every((name) => other.includes(name)))
+  return (
+    interactive ??
+    (isInputTerminal() && isOutputTerminal() && [...given].every((name) => other.includes(name)))
+  )
 }
 
-/** Help text of both commands. @param names the fields that mark a file as a complete configuration */
+/**
+ * Help text of both commands.
+ *
+ * @param names the fields that mark a file as a complete configuration
+ */
 export const changeDescription = (names: string) =>
   `Only settings given by flags are changed. A file with the ${names} replaces the whole configuration, and missing fields get the server's defaults. Any other file changes only the fields it contains; null removes a field. --dry-run exits with code 10 if there are differences, otherwise with 0.`
 
@@ -77,7 +91,8 @@ type Reporter = {
 }
 
 /**
- * Applies a file, an edited text or flags to a configuration: shows the differences, confirms, and updates it.
+ * Applies a file, an edited text or flags to a configuration: shows the differences, confirms, and
+ * updates it.
  *
  * @returns the new information; undefined if nothing differs
  * @throws CliError (10) for a dry run with differences; UsageError for an invalid configuration
@@ -85,18 +100,24 @@ type Reporter = {
 export async function changeConfig<T extends Json, Info>(
   api: JetStreamApi,
   subject: ChangedAsset<T, Info>,
-  {file, interactive, 'dry-run': dryRun}: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
+  {
+    file,
+    interactive,
+    'dry-run': dryRun,
+  }: {file?: ConfigFile; interactive?: boolean; 'dry-run'?: boolean},
   report: Reporter,
 ): Promise<Info | undefined> {
   const {title, before, fields, identity, build, update} = subject
   const change = async (edited: T): Promise<Info | undefined> => {
     const config = build(edited)
     checkConfig(config, fields)
+
     const changes = differences(before, config, fields)
     if (changes.length === 0) {
       report.announce('No difference in configuration')
       return undefined
     }
+
     report.announce(await renderDifferences(changes, fields))
     const forecast = await subject.forecast(config)
     if (dryRun) {
@@ -104,6 +125,7 @@ export async function changeConfig<T extends Json, Info>(
       const result = {differences: changes, ...toLossRecord(forecast.loss)}
       throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
     }
+
     // The editor can be open for a long time.
     if (interactive) await forecast.recheck?.()
     return update(config, await report.confirm({effect: `edit ${title}`, forecasts: [forecast]}))
@@ -111,12 +133,18 @@ export async function changeConfig<T extends Json, Info>(
 
   if (interactive) return editConfig(api, subject, change)
   if (!file) return change(before)
+
   const {config, kept} = overlay(before, file.config, identity, fields)
-  if (kept.length > 0) report.notice(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
+  if (kept.length > 0) {
+    report.notice(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
+  }
+
   return withFile(api, file, fields, () => change(config))
 }
 
-/** Opens the complete configuration as YAML in an editor. Fields removed from the text are removed. */
+/**
+ * Opens the complete configuration as YAML in an editor. Fields removed from the text are removed.
+ */
 async function editConfig<T extends Json, Info>(
   api: JetStreamApi,
   {title, before, fields, identity: {names}, about}: ChangedAsset<T, Info>,
@@ -128,53 +156,83 @@ async function editConfig<T extends Json, Info>(
   ])
   const server = await jetstreamVersion(api)
   const text = configToYaml(withoutServerMetadata(before), fields, {server, about})
+
   const read = (edited: string) => {
     const config = configFromYaml(edited, fields)
     const changed = names.find((name) => (config[name] ?? '') !== (before[name] ?? ''))
-    if (changed)
-      throw new UsageError(`${changed} cannot be changed; it must stay ${JSON.stringify(before[changed] ?? '')}`)
+    if (changed) {
+      throw new UsageError(
+        `${changed} cannot be changed; it must stay ${JSON.stringify(before[changed] ?? '')}`,
+      )
+    }
+
     const known = unknownFields(before, fields)
     const unknown = unknownFields(config, fields).find((path) => !known.includes(path))
     if (unknown) throw new UsageError(`unknown field: ${unknown}`)
-    const whole = {...config, metadata: {...serverMetadata(before), ...(config.metadata as object | undefined)}}
+
+    const whole = {
+      ...config,
+      metadata: {...serverMetadata(before), ...(config.metadata as object | undefined)},
+    }
     checkConfig(whole, fields)
     return whole as Json as T
   }
+
   return editText({file: `${before.name}.yaml`, text, what: title}, read, change)
 }
 
-/** The fields that identify a stream or consumer, and those that mark a file as its complete configuration. */
+/**
+ * The fields that identify a stream or consumer, and those that mark a file as its complete
+ * configuration.
+ */
 type Identity = {names: string[]; whole: string[]}
 
 export const STREAM: Identity = {names: ['name'], whole: ['retention', 'storage']}
-export const CONSUMER: Identity = {names: ['name', 'durable_name'], whole: ['deliver_policy', 'ack_policy']}
+export const CONSUMER: Identity = {
+  names: ['name', 'durable_name'],
+  whole: ['deliver_policy', 'ack_policy'],
+}
 
 /** A consumer can only have one of these. */
 const FILTERS = ['filter_subject', 'filter_subjects']
 
 /**
- * Applies a file to a configuration. A file with a name and the main policies replaces everything; a partial one
- * changes only its own fields. Null removes a field. The name never changes, so that one file can be applied to several
- * streams.
+ * Applies a file to a configuration. A file with a name and the main policies replaces everything;
+ * a partial one changes only its own fields. Null removes a field. The name never changes, so that
+ * one file can be applied to several streams.
  *
  * @returns the configuration, and the fields that the partial file left unchanged
  */
-export function overlay<T extends Json>(before: T, file: Json, {names, whole}: Identity, fields: Fields) {
+export function overlay<T extends Json>(
+  before: T,
+  file: Json,
+  {names, whole}: Identity,
+  fields: Fields,
+) {
   const isWhole = names.some((name) => file[name]) && whole.every((name) => file[name])
   const base: Json = isWhole ? {} : {...before}
   if (FILTERS.some((name) => file[name])) for (const name of FILTERS) delete base[name]
+
   const config: Json = {...base, ...file}
-  if (!isWhole && 'max_age' in file && !('duplicate_window' in file))
-    config.duplicate_window = changeStream(before as Json as StreamConfig, {max_age: file.max_age}).duplicate_window
+  if (!isWhole && 'max_age' in file && !('duplicate_window' in file)) {
+    config.duplicate_window = changeStream(before as Json as StreamConfig, {
+      max_age: file.max_age,
+    }).duplicate_window
+  }
+
   for (const name of names) config[name] = before[name]
-  if (isWhole || 'metadata' in file)
+  if (isWhole || 'metadata' in file) {
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
+  }
+
   const isSet = (name: string) =>
     !isZero(base[name]) && !sameValue(base[name], fields[name] && unsetValue(fields[name], before))
   const kept = Object.keys(withoutServerMetadata(base)).filter(
     (name) => isSet(name) && !names.includes(name) && !(name in file),
   )
-  const present = Object.entries(config).filter(([, value]) => value !== null && value !== undefined)
+  const present = Object.entries(config).filter(
+    ([, value]) => value !== null && value !== undefined,
+  )
   return {config: Object.fromEntries(present) as T, kept}
 }
 
@@ -202,13 +260,16 @@ const INVALID_JSON = 10025
 /** @throws UsageError if the file has fields that no known server has, such as misspelt ones */
 export function checkKnownFields({path, config}: ConfigFile, fields: Fields): void {
   const unknown = unknownFields(config, fields)
-  if (unknown.length > 0)
-    throw new UsageError(`--config: ${path}: fields unknown to servers up to ${NEWEST}: ${unknown.join(', ')}`)
+  if (unknown.length > 0) {
+    throw new UsageError(
+      `--config: ${path}: fields unknown to servers up to ${NEWEST}: ${unknown.join(', ')}`,
+    )
+  }
 }
 
 /**
- * Runs `work` unless the file has fields that the server does not know, which old servers drop silently. Servers newer
- * than this program report unknown fields themselves.
+ * Runs `work` unless the file has fields that the server does not know, which old servers drop
+ * silently. Servers newer than this program report unknown fields themselves.
  *
  * @param file undefined if the configuration has another origin
  */
@@ -219,11 +280,19 @@ export async function withFile<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   if (!file) return work()
+
   const version = await jetstreamVersion(api)
-  if (compare(parseSemVer(version), parseSemVer(`${NEWEST}.999`)) <= 0) checkKnownFields(file, fields)
+  if (compare(parseSemVer(version), parseSemVer(`${NEWEST}.999`)) <= 0) {
+    checkKnownFields(file, fields)
+  }
+
   const tooNew = newerThan(version, configNeeds(file.config, fields))
-  if (tooNew.length > 0)
-    throw new UsageError(`--config: ${file.path}: server version ${version} does not support ${tooNew.join(', ')}`)
+  if (tooNew.length > 0) {
+    throw new UsageError(
+      `--config: ${file.path}: server version ${version} does not support ${tooNew.join(', ')}`,
+    )
+  }
+
   try {
     return await work()
   } catch (error) {

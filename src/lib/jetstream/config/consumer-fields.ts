@@ -11,12 +11,16 @@ const duration = (flag: string): Field => ({kind: 'duration', flag})
 
 const isAcknowledged = ({ack_policy: policy}: Json) => Boolean(policy && policy !== 'none')
 /** Servers reject `ack_wait` for the ack policy flow_control. */
-const isRedelivered = (config: Json) => isAcknowledged(config) && config.ack_policy !== 'flow_control'
+const isRedelivered = (config: Json) =>
+  isAcknowledged(config) && config.ack_policy !== 'flow_control'
 
 /** All fields that servers up to 2.15 have (ADR-4 and others), in the order of `consumer info`. */
 export const CONSUMER_FIELDS: Fields = {
   name: {kind: 'name', about: 'Name of the consumer: it cannot be changed'},
-  durable_name: {kind: 'name', about: 'The same name for a durable consumer, empty for an ephemeral one'},
+  durable_name: {
+    kind: 'name',
+    about: 'The same name for a durable consumer, empty for an ephemeral one',
+  },
   description: {kind: 'text', flag: 'description', about: 'Description of the consumer'},
   deliver_subject: {kind: 'text', flag: 'target', about: 'Deliver subject of a push consumer'},
   deliver_group: {kind: 'text', flag: 'deliver-group'},
@@ -31,8 +35,14 @@ export const CONSUMER_FIELDS: Fields = {
     about: 'Deliver policy: the message of the stream to start with',
     unset: 'all',
   },
-  opt_start_seq: {kind: {least: 0}, about: 'First sequence, for the deliver policy by_start_sequence'},
-  opt_start_time: {kind: 'time', about: 'Time of the first message, for the deliver policy by_start_time'},
+  opt_start_seq: {
+    kind: {least: 0},
+    about: 'First sequence, for the deliver policy by_start_sequence',
+  },
+  opt_start_time: {
+    kind: 'time',
+    about: 'Time of the first message, for the deliver policy by_start_time',
+  },
   ack_policy: {
     kind: {oneOf: ['none', 'all', 'explicit', 'flow_control'], since: {flow_control: '2.14.0'}},
     flag: 'ack',
@@ -40,31 +50,48 @@ export const CONSUMER_FIELDS: Fields = {
   },
   ack_wait: {
     ...duration('wait'),
-    unset: (config: Json) => (isRedelivered(config) ? ((config.backoff as number[])?.[0] ?? 30 * SECOND) : undefined),
+    unset: (config: Json) =>
+      isRedelivered(config) ? ((config.backoff as number[])?.[0] ?? 30 * SECOND) : undefined,
   },
   max_deliver: {...size('max-deliver'), unset: -1},
   backoff: {kind: 'durations', about: 'Waits before each redelivery, in place of ack_wait'},
   max_ack_pending: {
     ...size('max-pending'),
-    about: 'Maximum number of pending acknowledgements, -1 for no limit: no more is delivered until some come',
+    about:
+      'Maximum number of pending acknowledgements, -1 for no limit: no more is delivered until some come',
     unset: (config: Json) => (isAcknowledged(config) ? 1000 : undefined),
   },
   replay_policy: {kind: {oneOf: ['instant', 'original']}, flag: 'replay', unset: 'instant'},
   sample_freq: {kind: 'text', flag: 'sample'},
   rate_limit_bps: {kind: {least: 0}, flag: 'bps'},
   headers_only: {kind: 'flag', flag: 'headers-only'},
-  flow_control: {kind: 'flag', flag: 'flow-control', about: 'Flow control of a push consumer; needs idle_heartbeat'},
+  flow_control: {
+    kind: 'flag',
+    flag: 'flow-control',
+    about: 'Flow control of a push consumer; needs idle_heartbeat',
+  },
   idle_heartbeat: duration('heartbeat'),
-  max_waiting: {...size('max-waiting'), unset: ({deliver_subject}: Json) => (deliver_subject ? undefined : 512)},
+  max_waiting: {
+    ...size('max-waiting'),
+    unset: ({deliver_subject}: Json) => (deliver_subject ? undefined : 512),
+  },
   max_batch: size('max-pull-batch'),
   max_expires: duration('max-pull-expire'),
   max_bytes: {kind: {least: -1, unit: 'bytes'}, flag: 'max-pull-bytes'},
   inactive_threshold: duration('inactive-threshold'),
   num_replicas: {kind: {least: 0, most: 5}, flag: 'replicas'},
   mem_storage: {kind: 'flag', flag: 'memory'},
-  pause_until: {kind: 'time', flag: 'pause', since: '2.11.0', about: 'When the pause of the consumer ends'},
+  pause_until: {
+    kind: 'time',
+    flag: 'pause',
+    since: '2.11.0',
+    about: 'When the pause of the consumer ends',
+  },
   priority_policy: {
-    kind: {oneOf: ['none', 'overflow', 'pinned_client', 'prioritized'], since: {prioritized: '2.12.0'}},
+    kind: {
+      oneOf: ['none', 'overflow', 'pinned_client', 'prioritized'],
+      since: {prioritized: '2.12.0'},
+    },
     about: 'Priority policy: how the clients of priority groups share the consumer',
     since: '2.11.0',
     unset: 'none',
@@ -72,13 +99,17 @@ export const CONSUMER_FIELDS: Fields = {
   priority_groups: {kind: 'texts', about: 'Priority groups of that policy', since: '2.11.0'},
   priority_timeout: {...duration('pinned-ttl'), since: '2.11.0'},
   direct: {kind: 'flag', about: 'Set by servers that read the stream for a mirror or source'},
-  sourcing: {kind: 'flag', about: 'Set for a consumer that a mirror or source uses', since: '2.14.0'},
+  sourcing: {
+    kind: 'flag',
+    about: 'Set for a consumer that a mirror or source uses',
+    since: '2.14.0',
+  },
   metadata: {kind: 'notes', flag: 'metadata', since: '2.10.0', about: 'Metadata: texts by name'},
 }
 
 /**
- * Changes fields of a consumer, and sets those that servers derive from others, so that a comparison finds only what an
- * update can change.
+ * Changes fields of a consumer, and sets those that servers derive from others, so that a
+ * comparison finds only what an update can change.
  *
  * @param before undefined for a new consumer, which starts with `defaults`
  * @param stream its limits are the defaults of its consumers
@@ -92,8 +123,11 @@ export function changeConsumer(
   const config: ConsumerConfig = changeFields(before ?? defaults, changes)
   if (config.backoff?.length) config.ack_wait = config.backoff[0]
   else if (before?.backoff?.length && !('ack_wait' in changes)) delete config.ack_wait
-  for (const [field, limit] of Object.entries(limits))
+
+  for (const [field, limit] of Object.entries(limits)) {
     if (isZero(config[field]) && (!before || field in changes)) config[field] = limit
+  }
+
   // `50` and `50%` are the same, so keep the text that the server has.
   const percent = ({sample_freq: text}: ConsumerConfig) => Number.parseFloat(text || '0')
   if (before && percent(before) === percent(config)) config.sample_freq = before.sample_freq

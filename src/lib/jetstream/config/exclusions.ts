@@ -6,7 +6,13 @@ type Exclusion = {field: string; when: (value: unknown) => boolean; removes: str
 
 const isSet = (value: unknown) => !isZero(value)
 const PULL_FIELDS = ['max_waiting', 'max_batch', 'max_expires', 'max_bytes']
-export const PUSH_FIELDS = ['deliver_subject', 'deliver_group', 'rate_limit_bps', 'idle_heartbeat', 'flow_control']
+export const PUSH_FIELDS = [
+  'deliver_subject',
+  'deliver_group',
+  'rate_limit_bps',
+  'idle_heartbeat',
+  'flow_control',
+]
 
 const EXCLUSIONS: Exclusion[] = [
   {
@@ -20,7 +26,11 @@ const EXCLUSIONS: Exclusion[] = [
   {field: 'filter_subject', when: isSet, removes: ['filter_subjects']},
   {field: 'filter_subjects', when: isSet, removes: ['filter_subject']},
   {field: 'deliver_policy', when: () => true, removes: ['opt_start_seq', 'opt_start_time']},
-  {field: 'ack_policy', when: (policy) => policy === 'none', removes: ['ack_wait', 'max_ack_pending', 'backoff']},
+  {
+    field: 'ack_policy',
+    when: (policy) => policy === 'none',
+    removes: ['ack_wait', 'max_ack_pending', 'backoff'],
+  },
   {field: 'deliver_subject', when: isSet, removes: PULL_FIELDS},
   {field: 'deliver_subject', when: isZero, removes: PUSH_FIELDS},
 ]
@@ -29,7 +39,9 @@ const EXCLUSIONS: Exclusion[] = [
 export function changeFields(before: Json, changes: Json): Json {
   const config = {...before, ...changes}
   for (const {field, when, removes} of EXCLUSIONS) {
-    if (!(field in changes) || sameValue(changes[field], before[field]) || !when(changes[field])) continue
+    if (!(field in changes) || sameValue(changes[field], before[field]) || !when(changes[field])) {
+      continue
+    }
     for (const name of removes) if (!(name in changes)) delete config[name]
   }
   return config

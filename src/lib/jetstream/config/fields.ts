@@ -11,7 +11,9 @@ import {isName} from '../name.ts'
 import type {Requirement} from '../requirements.ts'
 import {ownMetadata, serverMetadata} from './metadata.ts'
 
-/** The type of a field. Durations are in nanoseconds, times in RFC 3339; `notes` are texts by name. */
+/**
+ * The type of a field. Durations are in nanoseconds, times in RFC 3339; `notes` are texts by name.
+ */
 export type FieldKind =
   | 'name'
   | 'text'
@@ -26,7 +28,9 @@ export type FieldKind =
   | {fields: Fields}
   | {each: Fields}
 
-/** Describes a field of a configuration for checks, flags, editors, comparisons and JSON Schemas. */
+/**
+ * Describes a field of a configuration for checks, flags, editors, comparisons and JSON Schemas.
+ */
 export type Field = {
   kind: FieldKind
   required?: boolean
@@ -44,23 +48,33 @@ export type Field = {
 export type Fields = {readonly [name: string]: Field}
 
 /** The objects in a value that have fields of their own. `place` is the index in a list: `[2]`. */
-function nestedObjects(value: unknown, kind: FieldKind): {fields: Fields; object: Json; place: string}[] {
+function nestedObjects(
+  value: unknown,
+  kind: FieldKind,
+): {fields: Fields; object: Json; place: string}[] {
   if (typeof kind !== 'object') return []
-  if ('fields' in kind) return isObject(value) ? [{fields: kind.fields, object: value, place: ''}] : []
+  if ('fields' in kind) {
+    return isObject(value) ? [{fields: kind.fields, object: value, place: ''}] : []
+  }
   if (!('each' in kind) || !Array.isArray(value)) return []
-  return value.flatMap((item, i) => (isObject(item) ? [{fields: kind.each, object: item, place: `[${i}]`}] : []))
+  return value.flatMap((item, i) =>
+    isObject(item) ? [{fields: kind.each, object: item, place: `[${i}]`}] : [],
+  )
 }
 
 type Convert = (value: unknown, kind: FieldKind | undefined) => unknown
 
 /**
- * Converts all values of a configuration, except objects with fields of their own, whose values are converted instead.
+ * Converts all values of a configuration, except objects with fields of their own, whose values are
+ * converted instead.
  */
 export function convertFields(config: Json, fields: Fields, convert: Convert): Json {
   const convertValue: Convert = (value, kind) => {
     if (typeof kind !== 'object') return convert(value, kind)
     if ('fields' in kind && isObject(value)) return convertFields(value, kind.fields, convert)
-    if ('each' in kind && Array.isArray(value)) return value.map((item) => convertValue(item, {fields: kind.each}))
+    if ('each' in kind && Array.isArray(value)) {
+      return value.map((item) => convertValue(item, {fields: kind.each}))
+    }
     return convert(value, kind)
   }
   return Object.fromEntries(
@@ -71,7 +85,11 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
 /** Converts the values of fields whose flags have another form. */
 export type Conversions = {[field: string]: (value: never, config: never) => unknown}
 
-/** Changes the fields whose flags are given, and no others. @param options values by the names of the flags */
+/**
+ * Changes the fields whose flags are given, and no others.
+ *
+ * @param options values by the names of the flags
+ */
 export const applyFlags = <T extends Json>(config: T, options: FlagValues, fields: Fields): T => ({
   ...config,
   ...changesByFlags(config, options, fields),
@@ -80,12 +98,18 @@ export const applyFlags = <T extends Json>(config: T, options: FlagValues, field
 type FlagValues = {readonly [flag: string]: unknown}
 
 /** The fields whose flags are given, with their new values. */
-export function changesByFlags(config: Json, options: FlagValues, fields: Fields, conversions: Conversions = {}): Json {
+export function changesByFlags(
+  config: Json,
+  options: FlagValues,
+  fields: Fields,
+  conversions: Conversions = {},
+): Json {
   const changed: Json = {}
   for (const [name, {flag, kind}] of Object.entries(fields)) {
     const value = flag === undefined ? undefined : options[flag]
     if (value !== undefined) {
-      changed[name] = conversions[name]?.(value as never, config as never) ?? fromFlag(value, kind, config)
+      changed[name] =
+        conversions[name]?.(value as never, config as never) ?? fromFlag(value, kind, config)
     } else if (typeof kind === 'object' && 'fields' in kind) {
       const before = isObject(config[name]) ? config[name] : {}
       const after = applyFlags(before, options, kind.fields)
@@ -98,7 +122,9 @@ export function changesByFlags(config: Json, options: FlagValues, fields: Fields
 function fromFlag(value: unknown, kind: FieldKind, config: Json): unknown {
   if (kind === 'notes') return {...serverMetadata(config), ...metadataMap(value as string[])}
   // Flags accept abbreviations: m for memory, work for workqueue.
-  if (typeof kind === 'object' && 'oneOf' in kind) return kind.oneOf.find((one) => one.startsWith(String(value)))
+  if (typeof kind === 'object' && 'oneOf' in kind) {
+    return kind.oneOf.find((one) => one.startsWith(String(value)))
+  }
   return value
 }
 
@@ -106,7 +132,9 @@ function fromFlag(value: unknown, kind: FieldKind, config: Json): unknown {
 export function configFaults(config: Json, fields: Fields, path = ''): string[] {
   return Object.entries(fields).flatMap(([name, {kind, required}]) => {
     const value = config[name]
-    if (value === undefined || value === null || value === '') return required ? [`${path}/${name}: is missing`] : []
+    if (value === undefined || value === null || value === '') {
+      return required ? [`${path}/${name}: is missing`] : []
+    }
     return valueFaults(value, kind, `${path}/${name}`)
   })
 }
@@ -114,35 +142,56 @@ export function configFaults(config: Json, fields: Fields, path = ''): string[] 
 /** @throws UsageError that lists all invalid fields */
 export function checkConfig(config: Json, fields: Fields): void {
   const faults = configFaults(config, fields)
-  if (faults.length > 0) throw new UsageError(`the configuration is not valid: ${faults.join('; ')}`)
+  if (faults.length > 0) {
+    throw new UsageError(`the configuration is not valid: ${faults.join('; ')}`)
+  }
 }
 
-const isText = (value: unknown) => typeof value === 'string' && Buffer.byteLength(value) <= MAX_SUBJECT_LENGTH
+const isText = (value: unknown) =>
+  typeof value === 'string' && Buffer.byteLength(value) <= MAX_SUBJECT_LENGTH
 const isDuration = (value: unknown) => isInteger(value) && value >= 0 && value <= MAX_INT64
-const isListOf = (test: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(test)
+const isListOf = (test: (value: unknown) => boolean) => (value: unknown) =>
+  Array.isArray(value) && value.every(test)
 
 /** The check for each simple kind, and the description of valid values for errors. */
-const CHECKS: {[kind in Extract<FieldKind, string>]: [isValid: (value: unknown) => boolean, expected: string]} = {
-  name: [(value) => typeof value === 'string' && isName(value), 'a name without spaces, dots, slashes, * and >'],
+const CHECKS: {
+  [kind in Extract<FieldKind, string>]: [isValid: (value: unknown) => boolean, expected: string]
+} = {
+  name: [
+    (value) => typeof value === 'string' && isName(value),
+    'a name without spaces, dots, slashes, * and >',
+  ],
   text: [isText, `a text of at most ${MAX_SUBJECT_LENGTH} bytes`],
   flag: [(value) => typeof value === 'boolean', 'true or false'],
   duration: [isDuration, 'a duration: 1h30m, or a whole number of nanoseconds from 0 up'],
-  time: [(value) => typeof value === 'string' && toRfc3339(value) === value, 'a time: 2026-01-02T03:04:05Z'],
+  time: [
+    (value) => typeof value === 'string' && toRfc3339(value) === value,
+    'a time: 2026-01-02T03:04:05Z',
+  ],
   texts: [isListOf(isText), `a list of texts of at most ${MAX_SUBJECT_LENGTH} bytes`],
   durations: [isListOf(isDuration), 'a list of durations'],
-  notes: [(value) => isObject(value) && Object.values(value).every((v) => typeof v === 'string'), 'texts by name'],
+  notes: [
+    (value) => isObject(value) && Object.values(value).every((v) => typeof v === 'string'),
+    'texts by name',
+  ],
 }
 
 /** The errors in a value, which begin with `path`. */
 export function valueFaults(value: unknown, kind: FieldKind, path: string): string[] {
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
   if (typeof kind === 'string') return CHECKS[kind][0](value) ? [] : expected(CHECKS[kind][1])
-  if ('fields' in kind) return isObject(value) ? configFaults(value, kind.fields, path) : expected('an object')
-  if ('oneOf' in kind) return kind.oneOf.includes(value as string) ? [] : expected(`one of ${kind.oneOf.join(', ')}`)
+  if ('fields' in kind) {
+    return isObject(value) ? configFaults(value, kind.fields, path) : expected('an object')
+  }
+  if ('oneOf' in kind) {
+    return kind.oneOf.includes(value as string) ? [] : expected(`one of ${kind.oneOf.join(', ')}`)
+  }
+
   if ('each' in kind) {
     if (!Array.isArray(value)) return expected('a list of objects')
     return value.flatMap((item, i) => valueFaults(item, {fields: kind.each}, `${path}/${i}`))
   }
+
   const {least, most = MAX_UINT64} = kind
   if (!isInteger(value)) return expected('a whole number')
   if (value < least) return [`${path}: must be >= ${least} but found ${value}`]
@@ -163,7 +212,9 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
   })
 }
 
-/** Converts durations such as `1h30m` and local times, which people write, to the values of the API. */
+/**
+ * Converts durations such as `1h30m` and local times, which people write, to the values of the API.
+ */
 export function normalise(config: Json, fields: Fields): Json {
   const read = (value: unknown, parse: (text: string) => unknown) =>
     (typeof value === 'string' ? parse(value.trim()) : undefined) ?? value
@@ -177,7 +228,10 @@ export function normalise(config: Json, fields: Fields): Json {
 
 const ZERO_TIME = '0001-01-01T00:00:00Z'
 
-/** Whether a field is empty. The server is written in Go and does not distinguish zero values from absent ones. */
+/**
+ * Whether a field is empty. The server is written in Go and does not distinguish zero values from
+ * absent ones.
+ */
 export function isZero(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0
   if (isObject(value)) return Object.keys(value).length === 0
@@ -185,22 +239,36 @@ export function isZero(value: unknown): boolean {
 }
 
 /** The value that the server uses for an absent field; undefined if it has none. */
-export const unsetValue = ({unset}: Field, config: Json) => (typeof unset === 'function' ? unset(config) : unset)
+export const unsetValue = ({unset}: Field, config: Json) =>
+  typeof unset === 'function' ? unset(config) : unset
 
 /** A field that differs; undefined if one side lacks it. `field` is a path: `placement.cluster`. */
 export type Difference = {field: string; old?: unknown; new?: unknown}
 
-/** Compares two configurations. An absent field equals a zero one and the value that the server uses for it. */
-export function differences(before: Json, after: Json, fields: Fields = {}, prefix = ''): Difference[] {
+/**
+ * Compares two configurations. An absent field equals a zero one and the value that the server uses
+ * for it.
+ */
+export function differences(
+  before: Json,
+  after: Json,
+  fields: Fields = {},
+  prefix = '',
+): Difference[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   return names.flatMap((name): Difference[] => {
     const field = fields[name]
-    const [old, fresh] = [before[name], after[name]].map((value) => (isZero(value) ? undefined : value))
+    const [old, fresh] = [before[name], after[name]].map((value) =>
+      isZero(value) ? undefined : value,
+    )
+
     if (isObject(old) || isObject(fresh)) {
       const [left, right] = [old, fresh].map((value) => (isObject(value) ? value : {}))
       return differences(left!, right!, fieldsIn(field), `${prefix}${name}.`)
     }
-    const effective = (value: unknown, config: Json) => value ?? (field && unsetValue(field, config)) ?? undefined
+
+    const effective = (value: unknown, config: Json) =>
+      value ?? (field && unsetValue(field, config)) ?? undefined
     if (sameValue(effective(old, before), effective(fresh, after), field?.kind)) return []
     return [{field: prefix + name, old, new: fresh}]
   })
@@ -228,19 +296,33 @@ export function findFieldKind([name, ...deeper]: string[], fields: Fields): Fiel
 }
 
 function renderValue(kind: FieldKind | undefined, value: unknown): string {
-  const text = (nanoseconds: unknown) => (isInteger(nanoseconds) ? goDuration(Number(nanoseconds) / 1e6) : nanoseconds)
+  const text = (nanoseconds: unknown) =>
+    isInteger(nanoseconds) ? goDuration(Number(nanoseconds) / 1e6) : nanoseconds
   if (kind === 'duration') return String(text(value))
-  return kind === 'durations' && Array.isArray(value) ? `[${value.map(text).join(', ')}]` : toJson(value)
+  return kind === 'durations' && Array.isArray(value)
+    ? `[${value.map(text).join(', ')}]`
+    : toJson(value)
 }
 
-/** Whether two values are equal, with the members of objects in any order. Times can have different zones. */
+/**
+ * Whether two values are equal, with the members of objects in any order. Times can have different
+ * zones.
+ */
 export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boolean {
   if (Array.isArray(one) && Array.isArray(other)) {
     const fields = typeof kind === 'object' && 'each' in kind ? kind.each : {}
-    return one.length === other.length && one.every((value, i) => sameValue(value, other[i], {fields}))
+    return (
+      one.length === other.length && one.every((value, i) => sameValue(value, other[i], {fields}))
+    )
   }
-  if (isObject(one) && isObject(other))
-    return differences(one, other, typeof kind === 'object' && 'fields' in kind ? kind.fields : {}).length === 0
+
+  if (isObject(one) && isObject(other)) {
+    return (
+      differences(one, other, typeof kind === 'object' && 'fields' in kind ? kind.fields : {})
+        .length === 0
+    )
+  }
+
   return kind === 'time' ? instant(one) === instant(other) : one === other
 }
 
@@ -251,10 +333,17 @@ const instant = (time: unknown) =>
     : time
 
 /** The settings that need a server newer than 2.9, except those that `before` has already. */
-export function configNeeds(config: Json, fields: Fields, before: Json = {}, path = ''): Requirement[] {
+export function configNeeds(
+  config: Json,
+  fields: Fields,
+  before: Json = {},
+  path = '',
+): Requirement[] {
   const needs = Object.entries(fields).flatMap(([name, field]): Requirement[] => {
     const value = config[name]
-    if (isZero(value) || value === unsetValue(field, config) || sameValue(value, before[name])) return []
+    if (isZero(value) || value === unsetValue(field, config) || sameValue(value, before[name])) {
+      return []
+    }
     // All servers keep the metadata that another server added.
     if (name === 'metadata' && isZero(ownMetadata(config))) return []
     return valueNeeds(value, field, path + name)
@@ -265,7 +354,11 @@ export function configNeeds(config: Json, fields: Fields, before: Json = {}, pat
 function valueNeeds(value: unknown, {kind, since, flag}: Field, path: string): Requirement[] {
   const what = flag ? `--${flag}` : path
   if (since) return [{what, version: since}]
-  const version = typeof kind === 'object' && 'oneOf' in kind ? kind.since?.[String(value)] : undefined
+
+  const version =
+    typeof kind === 'object' && 'oneOf' in kind ? kind.since?.[String(value)] : undefined
   if (version) return [{what: `${what} ${value}`, version}]
-  return nestedObjects(value, kind).flatMap(({fields, object}) => configNeeds(object, fields, {}, `${path}.`))
+  return nestedObjects(value, kind).flatMap(({fields, object}) =>
+    configNeeds(object, fields, {}, `${path}.`),
+  )
 }

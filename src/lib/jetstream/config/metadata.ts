@@ -10,7 +10,8 @@ const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level']
 type Metadata = {[key: string]: string}
 type WithMetadata = {metadata?: unknown}
 
-const entries = ({metadata}: WithMetadata) => Object.entries(isObject(metadata) ? (metadata as Metadata) : {})
+const entries = ({metadata}: WithMetadata) =>
+  Object.entries(isObject(metadata) ? (metadata as Metadata) : {})
 
 export const serverMetadata = (config: WithMetadata): Metadata =>
   Object.fromEntries(entries(config).filter(([key]) => SERVER_KEYS.includes(key)))
@@ -26,8 +27,10 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
 }
 
 /** Renders a setting or counter; undefined if it is absent, 0 or -1. */
-export const ifPositive = (value: Integer | undefined, show: (value: Integer) => string = number) =>
-  value !== undefined && value > 0 ? show(value) : undefined
+export const ifPositive = (
+  value: Integer | undefined,
+  show: (value: Integer) => string = number,
+) => (value !== undefined && value > 0 ? show(value) : undefined)
 
 /** Renders a limit; `unlimited` if it is absent, 0 or -1. */
 export const limit = (value: Integer | undefined, show: (value: Integer) => string): string =>
@@ -44,10 +47,17 @@ export const metadataRows = (config: WithMetadata): Row[] =>
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => [key, String(value)])
 
-/** The JetStream API level that a server needs for this configuration (ADR-44); 0 before server 2.11. */
-export const apiLevel = (config: WithMetadata): string => serverMetadata(config)['_nats.req.level'] ?? '0'
+/**
+ * The JetStream API level that a server needs for this configuration (ADR-44); 0 before server
+ * 2.11.
+ */
+export const apiLevel = (config: WithMetadata): string =>
+  serverMetadata(config)['_nats.req.level'] ?? '0'
 
-/** The version and API level of the server that hosts the stream or consumer; empty before server 2.11. */
+/**
+ * The version and API level of the server that hosts the stream or consumer; empty before server
+ * 2.11.
+ */
 export function hostRows(config: WithMetadata): Row[] {
   const {'_nats.ver': version, '_nats.level': hosted} = serverMetadata(config)
   return [

@@ -8,15 +8,17 @@ import {type Field, type Fields, isZero} from './fields.ts'
 /** The default duplicate window of servers, in nanoseconds. */
 export const DUPLICATE_WINDOW = 120_000_000_000
 
-/** The duplicate window of a new stream, unless the server's own configuration limits it further. */
+/**
+ * The duplicate window of a new stream, unless the server's own configuration limits it further.
+ */
 export function defaultWindow({mirror, max_age: age}: Json): Integer {
   if (mirror) return 0
   return age ? least(age as Integer, DUPLICATE_WINDOW) : DUPLICATE_WINDOW
 }
 
 /**
- * The duplicate window that the server chooses if the configuration has none. For a stream with sources it is 0 since
- * 2.11, so that duplicates are not detected.
+ * The duplicate window that the server chooses if the configuration has none. For a stream with
+ * sources it is 0 since 2.11, so that duplicates are not detected.
  */
 const unsetWindow = (config: Json) => (isZero(config.sources) ? defaultWindow(config) : 0)
 
@@ -52,12 +54,27 @@ export const STREAM_FIELDS: Fields = {
   num_replicas: {kind: {least: 0, most: 5}, flag: 'replicas', unset: 1},
   storage: {kind: {oneOf: ['file', 'memory']}, flag: 'storage', unset: 'file'},
   compression: {kind: {oneOf: ['none', 's2']}, flag: 'compression', since: '2.10.0', unset: 'none'},
-  persist_mode: {kind: {oneOf: ['default', 'async']}, flag: 'persist-mode', since: '2.12.0', unset: 'default'},
+  persist_mode: {
+    kind: {oneOf: ['default', 'async']},
+    flag: 'persist-mode',
+    since: '2.12.0',
+    unset: 'default',
+  },
   placement: {
-    kind: {fields: {cluster: {kind: 'text', flag: 'cluster'}, tags: {kind: 'texts', flag: 'tag'}, preferred: TEXT}},
+    kind: {
+      fields: {
+        cluster: {kind: 'text', flag: 'cluster'},
+        tags: {kind: 'texts', flag: 'tag'},
+        preferred: TEXT,
+      },
+    },
     about: 'The cluster, and the tags of the servers, that keep the stream',
   },
-  retention: {kind: {oneOf: ['limits', 'interest', 'workqueue']}, flag: 'retention', unset: 'limits'},
+  retention: {
+    kind: {oneOf: ['limits', 'interest', 'workqueue']},
+    flag: 'retention',
+    unset: 'limits',
+  },
   discard: {kind: {oneOf: ['old', 'new']}, flag: 'discard', unset: 'old'},
   discard_new_per_subject: {
     ...flag('discard-per-subject'),
@@ -98,7 +115,11 @@ export const STREAM_FIELDS: Fields = {
     flag: 'mirror',
     about: 'The stream that this one mirrors',
   },
-  sources: {kind: {each: SOURCE_FIELDS}, flag: 'source', about: 'The streams that messages are sourced from'},
+  sources: {
+    kind: {each: SOURCE_FIELDS},
+    flag: 'source',
+    about: 'The streams that messages are sourced from',
+  },
   subject_transform: {
     kind: {
       fields: {
@@ -149,30 +170,37 @@ export function newStream(name: string): StreamConfig {
 }
 
 /**
- * Changes fields of a stream, and those that depend on them. The duplicate window cannot exceed the maximum age (error
- * 10052).
+ * Changes fields of a stream, and those that depend on them. The duplicate window cannot exceed the
+ * maximum age (error 10052).
  *
  * @param changes undefined selects the default of the server
  */
 export function changeStream(before: StreamConfig, changes: Json): StreamConfig {
   const config = changeFields(before, changes) as StreamConfig
   const {duplicate_window: window, max_age: age} = config
-  if ('duplicate_window' in changes || !window || age === before.max_age || config.sealed) return config
-  // A window equal to the previous age was probably limited by it. With sources, the default of the server is no
-  // window.
+  if ('duplicate_window' in changes || !window || age === before.max_age || config.sealed) {
+    return config
+  }
+
+  // A window equal to the previous age was probably limited by it. With sources, the default of the
+  // server is no window.
   const wasLimited = window === before.max_age && isZero(config.sources)
   return {...config, duplicate_window: wasLimited ? undefined : age ? least(window, age) : window}
 }
 
 /**
- * Sets the fields that servers derive from others, so that a comparison finds only what an update can change.
+ * Sets the fields that servers derive from others, so that a comparison finds only what an update
+ * can change.
  *
  * @param before undefined for a new stream
  */
 export function deriveStream(config: StreamConfig, before: StreamConfig | undefined): StreamConfig {
   const derived: StreamConfig = {...config}
   if (config.subject_delete_marker_ttl) derived.allow_msg_ttl = true
-  if (config.subject_delete_marker_ttl || config.allow_msg_schedules) derived.allow_rollup_hdrs = true
+  if (config.subject_delete_marker_ttl || config.allow_msg_schedules) {
+    derived.allow_rollup_hdrs = true
+  }
+
   if (config.sealed) {
     derived.max_age = 0
     derived.discard = 'new'
@@ -180,20 +208,32 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
     derived.deny_purge = true
     derived.allow_rollup_hdrs = false
   }
-  // Servers copy mirror_direct from the allow_direct of the mirrored stream, unless that is in another account or
-  // domain.
-  if (before?.mirror && config.mirror && !config.mirror.external) derived.mirror_direct = before.mirror_direct
+
+  // Servers copy mirror_direct from the allow_direct of the mirrored stream, unless that is in
+  // another account or domain.
+  if (before?.mirror && config.mirror && !config.mirror.external) {
+    derived.mirror_direct = before.mirror_direct
+  }
+
   return derived
 }
 
-/** @throws UsageError if a subject transform or republishing was changed and lacks its source or destination */
+/**
+ * @throws UsageError if a subject transform or republishing was changed and lacks its source or
+ *   destination
+ */
 export function checkTransforms(config: StreamConfig, before: StreamConfig): void {
   for (const [field, flag] of [
     ['subject_transform', 'transform'],
     ['republish', 'republish'],
   ] as const) {
     const transform = config[field]
-    if (transform && transform !== before[field] && (transform.src === undefined || !transform.dest))
+    if (
+      transform &&
+      transform !== before[field] &&
+      (transform.src === undefined || !transform.dest)
+    ) {
       throw new UsageError(`--${flag}-source and --${flag}-destination must be used together`)
+    }
   }
 }

@@ -5,27 +5,54 @@ import {formatNanoseconds} from '../../base/units.ts'
 import {parseYaml} from '../../formats/yaml.ts'
 import {compare, parseSemVer} from '../../wire/internals.ts'
 import type {Json} from '../api.ts'
-import {convertFields, type Field, type FieldKind, type Fields, isZero, normalise, unsetValue} from './fields.ts'
+import {
+  convertFields,
+  type Field,
+  type FieldKind,
+  type Fields,
+  isZero,
+  normalise,
+  unsetValue,
+} from './fields.ts'
 
 /** Describes a field, for the comment above it. */
 export type About = (field: Field) => string | undefined
 
-/** Renders a configuration for an editor: all fields that the server has, also unset ones, with comments. */
-export function configToYaml(config: Json, fields: Fields, {server, about}: {server: string; about: About}): string {
-  const isSupported = ({since = '0.0.0'}: Field) => compare(parseSemVer(server), parseSemVer(since)) >= 0
-  const known = Object.entries(fields).filter(([name, field]) => isSupported(field) || name in config)
+/**
+ * Renders a configuration for an editor: all fields that the server has, also unset ones, with
+ * comments.
+ */
+export function configToYaml(
+  config: Json,
+  fields: Fields,
+  {server, about}: {server: string; about: About},
+): string {
+  const isSupported = ({since = '0.0.0'}: Field) =>
+    compare(parseSemVer(server), parseSemVer(since)) >= 0
+  const known = Object.entries(fields).filter(
+    ([name, field]) => isSupported(field) || name in config,
+  )
+
   const values = convertFields(
-    Object.fromEntries(known.map(([name, field]) => [name, config[name] ?? unsetValue(field, config)])),
+    Object.fromEntries(
+      known.map(([name, field]) => [name, config[name] ?? unsetValue(field, config)]),
+    ),
     fields,
     toText,
   )
+
   const parts = known.map(([name, field]) => {
     const comment = [field.about ?? about(field), describeValues(field)].filter(Boolean).join('. ')
     return `# ${comment}\n${render({[name]: values[name]})}`
   })
   const others = Object.entries(config).filter(([name]) => !(name in fields))
-  if (others.length > 0)
-    parts.push(`# Fields of this server that are not known here\n${render(Object.fromEntries(others))}`)
+
+  if (others.length > 0) {
+    parts.push(
+      `# Fields of this server that are not known here\n${render(Object.fromEntries(others))}`,
+    )
+  }
+
   return parts.join('\n')
 }
 
@@ -40,13 +67,23 @@ function describeValues({kind, unset}: Field): string | undefined {
   return 'each' in kind ? `A list of: ${Object.keys(kind.each).join(', ')}` : undefined
 }
 
-const EMPTY = {name: '', text: '', time: '', flag: false, duration: 0, durations: [], texts: [], notes: {}}
+const EMPTY = {
+  name: '',
+  text: '',
+  time: '',
+  flag: false,
+  duration: 0,
+  durations: [],
+  texts: [],
+  notes: {},
+}
 
 /** Adds units to durations, and replaces an unset value with an empty one of its kind. */
 function toText(value: unknown, kind: FieldKind | undefined): unknown {
   if (kind === undefined) return value
   const shown = isZero(value) ? emptyValue(kind) : value
-  const withUnit = (duration: unknown) => (isInteger(duration) ? formatNanoseconds(duration) : duration)
+  const withUnit = (duration: unknown) =>
+    isInteger(duration) ? formatNanoseconds(duration) : duration
   if (kind === 'duration') return withUnit(shown)
   return kind === 'durations' && Array.isArray(shown) ? shown.map(withUnit) : shown
 }
@@ -67,9 +104,15 @@ export function configFromYaml(text: string, fields: Fields): Json {
   const lines = new LineCounter()
   const document = parseYaml(text, {intAsBigInt: true, lineCounter: lines, prettyErrors: false})
   const [error] = document.errors
-  if (error) throw new UsageError(`line ${lines.linePos(error.pos[0]).line}: not YAML: ${error.message}`)
-  if (document.contents !== null && !isMap(document.contents)) throw new UsageError('fields are written as NAME: VALUE')
-  const reviver = (_: unknown, value: unknown) => (typeof value === 'bigint' ? toInteger(value) : value)
+  if (error) {
+    throw new UsageError(`line ${lines.linePos(error.pos[0]).line}: not YAML: ${error.message}`)
+  }
+  if (document.contents !== null && !isMap(document.contents)) {
+    throw new UsageError('fields are written as NAME: VALUE')
+  }
+
+  const reviver = (_: unknown, value: unknown) =>
+    typeof value === 'bigint' ? toInteger(value) : value
   const config = normalise((document.toJS({reviver}) ?? {}) as Json, fields)
   return Object.fromEntries(Object.entries(config).filter(([, value]) => !isZero(value)))
 }

@@ -22,7 +22,10 @@ const EXIT_MS = 50
 /** The same while the consumer has more messages, which may wait for these acknowledgements. */
 const SHORT_EXIT_MS = 5
 
-/** Acknowledgements that were sent together, at a time of `performance.now()`. The server confirms the last one. */
+/**
+ * Acknowledgements that were sent together, at a time of `performance.now()`. The server confirms
+ * the last one.
+ */
 type Batch = {replies: string[]; confirmation: string; sent: number}
 
 /** Messages that were written together to stdout. */
@@ -39,7 +42,10 @@ export type AckBlock = {
 
 export type AcknowledgerOptions = {
   kind: Acknowledgement
-  /** The user asked for exactly these messages, with --count: they are acknowledged once they are written. */
+  /**
+   * The user asked for exactly these messages, with --count: they are acknowledged once they are
+   * written.
+   */
   counted: boolean
 }
 
@@ -52,8 +58,9 @@ type FinishOptions = {
 }
 
 /**
- * Acknowledges messages in batches. The server processes them in order, so the confirmation of the last one is enough.
- * Without a confirmation, because a connection or a leader was lost, the batch is sent again, which is harmless.
+ * Acknowledges messages in batches. The server processes them in order, so the confirmation of the
+ * last one is enough. Without a confirmation, because a connection or a leader was lost, the batch
+ * is sent again, which is harmless.
  */
 export class Acknowledger {
   private readonly connection: NatsConnection
@@ -64,7 +71,10 @@ export class Acknowledger {
   private unconfirmed: Batch[] = []
   private readonly reader = new PipeReader()
   private readonly counted: boolean
-  /** Blocks that may still be in the pipe: the output position of their ends, and what to call when they are read. */
+  /**
+   * Blocks that may still be in the pipe: the output position of their ends, and what to call when
+   * they are read.
+   */
   private unread: {end: number; release: () => void}[] = []
   /** Acknowledgements that wait for the reader of stdout. */
   private readonly waiting = new Set<Promise<void>>()
@@ -79,6 +89,7 @@ export class Acknowledger {
     this.kind = kind
     this.counted = counted
     this.inbox = createInbox(inboxPrefix(connection))
+
     this.subscription = connection.subscribe(`${this.inbox}.*`, {
       callback: (_error, {subject, headers}) => {
         // Without a leader there are no responders, and the batch is sent again.
@@ -86,6 +97,7 @@ export class Acknowledger {
       },
     })
     this.retries = setInterval(() => this.resendLate(), RETRY_MS)
+
     const {failed, fail} = failure()
     this.refused = failed
     this.stopWatching = watchLife(connection, {
@@ -105,8 +117,9 @@ export class Acknowledger {
   }
 
   /**
-   * Resolves when a block is read. The system does not report what is left in a pipe, so a block counts as read once as
-   * many bytes were written after it as the pipe can hold, or if the reader does not exit within a short time.
+   * Resolves when a block is read. The system does not report what is left in a pipe, so a block
+   * counts as read once as many bytes were written after it as the pipe can hold, or if the reader
+   * does not exit within a short time.
    *
    * @throws OutputClosed
    */
@@ -137,21 +150,27 @@ export class Acknowledger {
   }
 
   /**
-   * Resolves when `work` is done and everything is confirmed. If `work` fails or the reader of stdout exits, messages
-   * that were read before are still acknowledged.
+   * Resolves when `work` is done and everything is confirmed. If `work` fails or the reader of
+   * stdout exits, messages that were read before are still acknowledged.
    *
-   * @throws what `work` throws, OutputClosed, or else CliError (6) with the number of unconfirmed acknowledgements;
-   *   PermissionViolationError
+   * @throws what `work` throws, OutputClosed, or else CliError (6) with the number of unconfirmed
+   *   acknowledgements; PermissionViolationError
    */
   async finish(work: Promise<void>, {timeout, confirmed, warn}: FinishOptions): Promise<void> {
     const [done] = await Promise.allSettled([Promise.race([work, this.refused, this.reader.gone])])
-    const [settled] = await Promise.allSettled([this.connection.isClosed() ? undefined : this.settled(timeout())])
+    const [settled] = await Promise.allSettled([
+      this.connection.isClosed() ? undefined : this.settled(timeout()),
+    ])
     this.close()
     if (settled.status === 'fulfilled' && !this.connection.isClosed()) confirmed?.()
+
     if (done.status === 'rejected') {
-      if (settled.status === 'rejected' && settled.reason !== done.reason) warn(settled.reason.message)
+      if (settled.status === 'rejected' && settled.reason !== done.reason) {
+        warn(settled.reason.message)
+      }
       throw done.reason
     }
+
     if (settled.status === 'rejected') throw settled.reason
   }
 
@@ -171,6 +190,7 @@ export class Acknowledger {
       await Promise.race([progress, this.refused])
       if (this.unconfirmed.length === before) throw this.unsettled()
     }
+
     noteAnswer(this.connection)
   }
 

@@ -10,9 +10,9 @@ const SHORT = 9
 const MAX_TOKENS = 12
 
 /**
- * The fields of the reply subject of a delivered message (ADR-15). The long form has domain and account after
- * `$JS.ACK`, and perhaps a random token at the end. One object is used for all messages, and valid until the next
- * `read`.
+ * The fields of the reply subject of a delivered message (ADR-15). The long form has domain and
+ * account after `$JS.ACK`, and perhaps a random token at the end. One object is used for all
+ * messages, and valid until the next `read`.
  */
 export class Delivery implements Delivered {
   sequence: Integer = 0
@@ -28,10 +28,15 @@ export class Delivery implements Delivered {
   /** Returns false if the frame is a status of the consumer. */
   read({chunk, replyStart, replyEnd}: Frame): boolean {
     if (replyEnd - replyStart < PREFIX.length || !hasBytes(chunk, replyStart, PREFIX)) return false
+
     const {starts} = this
     let count = 0
     starts[count++] = replyStart
-    for (let i = replyStart; i < replyEnd && count < MAX_TOKENS; i++) if (chunk[i] === DOT) starts[count++] = i + 1
+
+    for (let i = replyStart; i < replyEnd && count < MAX_TOKENS; i++) {
+      if (chunk[i] === DOT) starts[count++] = i + 1
+    }
+
     if (count < SHORT) return false
     const at = count === SHORT ? 5 : 7
     this.chunk = chunk
@@ -56,8 +61,11 @@ export class Delivery implements Delivered {
   /** Creates a bigint only for large values. */
   private integer(token: number): Integer {
     const {chunk, starts} = this
-    const [start, end] = [starts[token]!, starts[token + 1]! - 1]
-    return end - start < 16 ? this.number(token) : parseInteger(chunk.toString('latin1', start, end))!
+    const start = starts[token]!
+    const end = starts[token + 1]! - 1
+    return end - start < 16
+      ? this.number(token)
+      : parseInteger(chunk.toString('latin1', start, end))!
   }
 
   private number(token: number): number {

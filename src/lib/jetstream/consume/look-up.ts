@@ -14,27 +14,45 @@ export type LookUp = {
   /** `ORDERS > DISPATCH` */
   name: string
   look(): Promise<ConsumerStatus>
-  /** The error for a deleted consumer. @param received appended to the message: how many messages arrived before */
+  /**
+   * The error for a deleted consumer.
+   *
+   * @param received appended to the message: how many messages arrived before
+   */
   gone(received?: string): NotFoundError
 }
 
-/** Looks up a consumer while its messages are received. After a permission error it does not ask again. */
-export function createConsumerLookup(api: JetStreamApi, {stream_name: stream, name: consumer}: ConsumerInfo): LookUp {
+/**
+ * Looks up a consumer while its messages are received. After a permission error it does not ask
+ * again.
+ */
+export function createConsumerLookup(
+  api: JetStreamApi,
+  {stream_name: stream, name: consumer}: ConsumerInfo,
+): LookUp {
   const name = `${stream} > ${consumer}`
   let isPermitted = true
   const look = async (): Promise<ConsumerStatus> => {
     if (!isPermitted) return 'denied'
-    return consumerInfo(api, stream, consumer, Math.min(api.timeout, MAX_WAIT_MS)).catch((error) => {
-      if (isNotFound(error)) return 'gone'
-      isPermitted &&= !isDenied(error)
-      return isPermitted ? 'silent' : 'denied'
-    })
+    return consumerInfo(api, stream, consumer, Math.min(api.timeout, MAX_WAIT_MS)).catch(
+      (error) => {
+        if (isNotFound(error)) return 'gone'
+        isPermitted &&= !isDenied(error)
+        return isPermitted ? 'silent' : 'denied'
+      },
+    )
   }
+
   const gone = (received = '') => new NotFoundError(`consumer ${name} was deleted${received}`)
   return {name, look, gone}
 }
 
-type Late = {received: number; count: number; timeout: number; info: Exclude<ConsumerStatus, 'gone'>}
+type Late = {
+  received: number
+  count: number
+  timeout: number
+  info: Exclude<ConsumerStatus, 'gone'>
+}
 
 /** The error if messages did not arrive within `timeout` milliseconds, with the probable reason. */
 export function lateError({received, count, timeout, info}: Late): CliError {
@@ -49,9 +67,13 @@ export function lateError({received, count, timeout, info}: Late): CliError {
 function reasonFor(info: Late['info']): string {
   if (info === 'denied') return 'raise --timeout to wait longer'
   if (info === 'silent') return 'the consumer does not answer either: it may have no leader'
+
   // Ignore the missing client: that is this program, which has stopped waiting.
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
   if (problem) return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}`
-  if ((info.num_pending ?? 0) === 0) return 'the consumer has delivered all there is; --timeout waits longer'
+  if ((info.num_pending ?? 0) === 0) {
+    return 'the consumer has delivered all there is; --timeout waits longer'
+  }
+
   return 'raise --timeout to wait longer'
 }

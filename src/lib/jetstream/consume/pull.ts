@@ -38,8 +38,9 @@ export type PullOptions = {
 type Outcome = PullStatus | 'filled' | 'lost'
 
 /**
- * Receives messages from a pull consumer, many with each request. Requests that are lost (no heartbeat, a new
- * connection or leader) are repeated with another inbox, so that late messages for the old ones are ignored.
+ * Receives messages from a pull consumer, many with each request. Requests that are lost (no
+ * heartbeat, a new connection or leader) are repeated with another inbox, so that late messages for
+ * the old ones are ignored.
  */
 export class Pull implements Listener {
   received = 0
@@ -55,7 +56,10 @@ export class Pull implements Listener {
   private sid = -1
   /** What the current chunk of the socket contained for this subscription. */
   private news: 'nothing' | 'status' | 'message' = 'nothing'
-  /** The requests count as lost after this many milliseconds without a response, at the time `silentAt`. */
+  /**
+   * The requests count as lost after this many milliseconds without a response, at the time
+   * `silentAt`.
+   */
   private maxSilence = 0
   private silentAt = Infinity
   /** `received` when the consumer last had no more messages. */
@@ -76,8 +80,8 @@ export class Pull implements Listener {
   /**
    * Resolves when it has all messages, or is interrupted.
    *
-   * @throws CliError (6) if they do not arrive in time; NotFoundError if the consumer is deleted; CliError if it
-   *   refuses the requests; PermissionViolationError
+   * @throws CliError (6) if they do not arrive in time; NotFoundError if the consumer is deleted;
+   *   CliError if it refuses the requests; PermissionViolationError
    */
   async run(): Promise<void> {
     const {connection} = this.api
@@ -112,9 +116,11 @@ export class Pull implements Listener {
       const {busy} = this.receiver
       if (busy) {
         await busy
-        // The time spent waiting for a slow reader of stdout does not count as time without messages.
+        // The time spent waiting for a slow reader of stdout does not count as time without
+        // messages.
         this.waitLimit.progress()
       }
+
       if (this.received < this.options.count && !this.over) await this.react(how)
     }
   }
@@ -139,6 +145,7 @@ export class Pull implements Listener {
     })
     this.silentAt = performance.now() + maxSilence
     this.maxSilence = maxSilence
+
     return new Promise((resolve) => {
       this.end = (how) => {
         this.silentAt = Infinity
@@ -151,7 +158,10 @@ export class Pull implements Listener {
   message(frame: Frame): void {
     const {requests} = this
     // Surplus messages are not acknowledged, so the server delivers them again.
-    if (!requests || frame.sid !== this.sid || this.over || this.received >= this.options.count) return
+    if (!requests || frame.sid !== this.sid || this.over || this.received >= this.options.count) {
+      return
+    }
+
     if (this.delivery.read(frame)) {
       this.news = 'message'
       this.received++
@@ -160,9 +170,11 @@ export class Pull implements Listener {
       if (this.receiver.message(frame, this.delivery)) this.over = true
       return
     }
+
     if (this.news === 'nothing') this.news = 'status'
     const status = readStatus(frame, requests.batch)
     if (!status || status.meaning === 'alive') return
+
     requests.ended(status)
     if (requests.expected === 0) this.end(status)
   }
@@ -170,9 +182,11 @@ export class Pull implements Listener {
   chunk(): void {
     const {news} = this
     if (news === 'nothing') return
+
     this.news = 'nothing'
     if (this.silentAt < Infinity) this.silentAt = performance.now() + this.maxSilence
     if (news === 'status') return
+
     this.waitLimit.progress()
     this.receiver.chunk?.()
     this.receiver.busy?.catch(this.failure.fail)
@@ -183,41 +197,57 @@ export class Pull implements Listener {
     this.failure.fail(thrown)
   }
 
-  /** Returns when the next request may be sent. @throws CliError if there must not be another one */
+  /**
+   * Returns when the next request may be sent.
+   *
+   * @throws CliError if there must not be another one
+   */
   private async react(how: Outcome): Promise<void> {
     if (how === 'filled') return
     if (how === 'lost') return this.retry('has fallen silent')
+
     const {meaning, code, description} = how
     if (meaning === 'gone') throw this.gone()
     if (meaning === 'refused') throw this.refused(description, code)
-    if (meaning === 'retry') return this.retry(code === 503 ? 'has no leader' : `says: ${description}`)
+    if (meaning === 'retry') {
+      return this.retry(code === 503 ? 'has no leader' : `says: ${description}`)
+    }
+
     this.waitLimit.contact()
     if (meaning === 'expired' && this.options.untilEmpty) return this.endIfEmpty()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
   }
 
   /**
-   * Ends reading if the consumer is empty. Otherwise it may not deliver more now, for example because too many messages
-   * are unacknowledged.
+   * Ends reading if the consumer is empty. Otherwise it may not deliver more now, for example
+   * because too many messages are unacknowledged.
    */
   private async endIfEmpty(): Promise<void> {
     const {received, delivery, receivedWhenEmpty} = this
     this.receivedWhenEmpty = received
-    if (received > 0 && delivery.pending === 0) this.over = true
-    else {
+    if (received > 0 && delivery.pending === 0) {
+      this.over = true
+    } else {
       const info = await this.lookUp.look()
       if (info === 'gone') throw this.gone()
       if (info === 'denied') this.over = received === 0 || received === receivedWhenEmpty
       else if (info !== 'silent') this.over = !info.num_pending
     }
+
     if (!this.over) await delay(RETRY_MS)
   }
 
-  /** Prepares the next request after a lost one, unless the consumer was deleted or there is no time left. */
+  /**
+   * Prepares the next request after a lost one, unless the consumer was deleted or there is no time
+   * left.
+   */
   private async retry(reason: string): Promise<void> {
     // With another inbox, late messages of the old requests do not count for the next ones.
     this.subscribe()
-    if (this.waitLimit.silence()) this.options.warn(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
+    if (this.waitLimit.silence()) {
+      this.options.warn(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
+    }
+
     const info = await this.lookUp.look()
     if (info === 'gone') throw this.gone()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
@@ -243,11 +273,15 @@ export class Pull implements Listener {
   private gone(): NotFoundError {
     const {received, options} = this
     const all = options.count === Infinity ? '' : `of ${number(options.count)} `
-    return this.lookUp.gone(received > 0 ? `; ${number(received)} ${all}messages came before that` : '')
+    return this.lookUp.gone(
+      received > 0 ? `; ${number(received)} ${all}messages came before that` : '',
+    )
   }
 }
 
-/** Limits the wait for messages. Outages of the connection or the leader have a limit of their own. */
+/**
+ * Limits the wait for messages. Outages of the connection or the leader have a limit of their own.
+ */
 export class WaitLimit {
   private readonly timeout: number
   private since = performance.now()

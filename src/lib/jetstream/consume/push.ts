@@ -23,8 +23,8 @@ export type PushOptions = {
 }
 
 /**
- * Receives the messages of a push consumer. Its flow control (ADR-9) is answered when all earlier messages are
- * processed.
+ * Receives the messages of a push consumer. Its flow control (ADR-9) is answered when all earlier
+ * messages are processed.
  */
 export class Push implements Listener {
   private readonly api: JetStreamApi
@@ -41,7 +41,10 @@ export class Push implements Listener {
   private flow: {subject: string; headers: MsgHdrs}[] = []
   private last: Pick<Delivery, 'consumerSequence' | 'sequence'> = {consumerSequence: 0, sequence: 0}
   private over = false
-  /** Whether answers to flow control acknowledge the messages (ADR-60). The server then never redelivers by itself. */
+  /**
+   * Whether answers to flow control acknowledge the messages (ADR-60). The server then never
+   * redelivers by itself.
+   */
   private readonly isFlowAcknowledged: boolean
   /** The command that redelivers messages. */
   private readonly reset: string
@@ -52,13 +55,17 @@ export class Push implements Listener {
     this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
     this.options = options
+
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
     this.isFlowAcknowledged = policy === 'flow_control'
     this.reset = `nats consumer reset ${info.stream_name} ${info.name}`
-    if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound)
+
+    if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
       options.warn(
         `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} by itself; this does: ${this.reset}`,
       )
+    }
+
     const queue = options.group ?? (group || undefined)
     this.subscription = tapSubscription(api.connection, subject!, this, {queue})
     this.sid = this.subscription.getID()
@@ -67,8 +74,8 @@ export class Push implements Listener {
   /**
    * Resolves when it is interrupted.
    *
-   * @throws NotFoundError if the consumer is deleted; PermissionViolationError for its deliver subject or its flow
-   *   control
+   * @throws NotFoundError if the consumer is deleted; PermissionViolationError for its deliver
+   *   subject or its flow control
    */
   async run(): Promise<void> {
     const {connection} = this.api
@@ -85,9 +92,11 @@ export class Push implements Listener {
 
   message(frame: Frame): void {
     if (frame.sid !== this.sid) return
+
     this.lastNews = performance.now()
     this.hasNews = true
     if (this.over) return
+
     if (this.delivery.read(frame)) {
       const {consumerSequence, sequence} = this.delivery
       if (this.misses(consumerSequence - 1)) return
@@ -95,8 +104,11 @@ export class Push implements Listener {
       this.over = this.receiver.message(frame, this.delivery) === true
       return
     }
+
     const {answerTo, delivered = 0} = readStatus(frame) ?? {}
-    if (!this.misses(delivered) && answerTo) this.flow.push({subject: answerTo, headers: this.position()})
+    if (!this.misses(delivered) && answerTo) {
+      this.flow.push({subject: answerTo, headers: this.position()})
+    }
   }
 
   /**
@@ -106,28 +118,38 @@ export class Push implements Listener {
    */
   private misses(delivered: number): boolean {
     const {consumerSequence} = this.last
-    if (!this.isFlowAcknowledged || consumerSequence === 0 || delivered <= consumerSequence) return false
+    if (!this.isFlowAcknowledged || consumerSequence === 0 || delivered <= consumerSequence) {
+      return false
+    }
+
     this.over = true
     const hint = `redeliver them with: ${this.reset}`
-    this.failure.fail(new CliError(`messages of consumer ${this.lookUp.name} were lost on the way`, {hint}))
+    this.failure.fail(
+      new CliError(`messages of consumer ${this.lookUp.name} were lost on the way`, {hint}),
+    )
     return true
   }
 
   chunk(): void {
     if (!this.hasNews) return
+
     this.hasNews = false
     const {flow, receiver} = this
     this.flow = []
+
     const answer = () => {
       for (const {subject, headers} of flow) this.api.connection.publish(subject, '', {headers})
     }
+
     receiver.chunk?.()
     const {busy} = receiver
     if (busy) busy.then(answer).catch(this.failure.fail)
     else answer()
   }
 
-  /** With the ack policy flow_control, this acknowledges everything up to the last message (ADR-60). */
+  /**
+   * With the ack policy flow_control, this acknowledges everything up to the last message (ADR-60).
+   */
   private position(): MsgHdrs {
     const {consumerSequence, sequence} = this.last
     const position = headers()
@@ -142,11 +164,13 @@ export class Push implements Listener {
 
   private async check(): Promise<void> {
     if (performance.now() - this.lastNews < SILENCE_MS) return
+
     this.lastNews = performance.now()
     checkLiveness(this.api.connection)
     const info = await this.lookUp.look()
     if (info === 'gone') throw this.lookUp.gone()
     if (typeof info === 'string' || info.push_bound || this.hasWarned) return
+
     this.hasWarned = true
     this.options.warn(
       `Consumer ${this.lookUp.name} sends to ${info.config.deliver_subject}, where its server sees no subscription: nothing comes unless that subject is imported here`,

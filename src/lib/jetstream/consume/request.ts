@@ -5,7 +5,10 @@ import type {JetStreamApi} from '../api.ts'
 import type {ConsumerConfig} from '../consumers.ts'
 import {OTHER_PINNED, type PullStatus} from './status.ts'
 
-/** Messages of a request: enough to hide round trips, and few enough to be processed before they are redelivered. */
+/**
+ * Messages of a request: enough to hide round trips, and few enough to be processed before they are
+ * redelivered.
+ */
 const BATCH = 5000
 /** Maximum number of concurrent requests for one message. */
 const SINGLES = 100
@@ -13,7 +16,9 @@ const SINGLES = 100
 const BYTES = 16 * 1024 * 1024
 const HEARTBEAT_MS = 500
 const MAX_REQUEST_MS = 30_000
-/** Maximum duration of a request without heartbeats: only a missing response shows that it was lost. */
+/**
+ * Maximum duration of a request without heartbeats: only a missing response shows that it was lost.
+ */
 const MAX_SILENT_REQUEST_MS = 5000
 /** Maximum time for the response to a request with `no_wait`. */
 const ANSWER_MS = 5000
@@ -46,20 +51,27 @@ export type Wish = {
 }
 
 /**
- * Plans the next requests within the limits of the consumer: their `body`, how many `times` to send it, and after how
- * many milliseconds without a response they count as lost (`maxSilence`).
+ * Plans the next requests within the limits of the consumer: their `body`, how many `times` to send
+ * it, and after how many milliseconds without a response they count as lost (`maxSilence`).
  *
  * @param most maximum messages of a request
  */
 export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
   const {wanted, left, maxPayload, noWait, single} = wish
-  // Request more often than the pin expires, because requests show the consumer that its pinned client is alive.
-  const pinned = config.priority_policy === 'pinned_client' ? Number(config.priority_timeout ?? 0) / 2e6 : 0
+  // Request more often than the pin expires, because requests show the consumer that its pinned
+  // client is alive.
+  const pinned =
+    config.priority_policy === 'pinned_client' ? Number(config.priority_timeout ?? 0) / 2e6 : 0
   const longest = atMost(Math.min(left, single ? MAX_SILENT_REQUEST_MS : MAX_REQUEST_MS), pinned)
-  const milliseconds = Math.max(1, Math.floor(atMost(longest, Number(config.max_expires ?? 0) / 1e6)))
-  const heartbeat = !single && !noWait && milliseconds >= HEARTBEAT_MS * MIN_HEARTBEATS ? HEARTBEAT_MS : undefined
+  const milliseconds = Math.max(
+    1,
+    Math.floor(atMost(longest, Number(config.max_expires ?? 0) / 1e6)),
+  )
+  const heartbeat =
+    !single && !noWait && milliseconds >= HEARTBEAT_MS * MIN_HEARTBEATS ? HEARTBEAT_MS : undefined
   const [group] = config.priority_groups ?? []
   const batch = single ? 1 : atMost(Math.min(wanted, most), config.max_batch)
+
   const body: PullBody = {
     batch,
     ...(batch > 1 ? {max_bytes: atMost(BYTES + 2 * maxPayload, config.max_bytes)} : {}),
@@ -67,20 +79,32 @@ export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
     ...(heartbeat ? {idle_heartbeat: heartbeat * 1e6} : {}),
     ...(group ? {group} : {}),
   }
-  const maxSilence = heartbeat ? 3 * heartbeat : (noWait ? ANSWER_MS : milliseconds) + 2 * HEARTBEAT_MS
-  return {body, times: single ? atMost(Math.min(wanted, SINGLES), config.max_waiting) : 1, maxSilence}
+
+  const maxSilence = heartbeat
+    ? 3 * heartbeat
+    : (noWait ? ANSWER_MS : milliseconds) + 2 * HEARTBEAT_MS
+  return {
+    body,
+    times: single ? atMost(Math.min(wanted, SINGLES), config.max_waiting) : 1,
+    maxSilence,
+  }
 }
 
-/** Reads the pin of a delivered message (ADR-42) from the last such header: the stored message may have one, too. */
-export const readPin = ({headers}: Frame) => /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
+/**
+ * Reads the pin of a delivered message (ADR-42) from the last such header: the stored message may
+ * have one, too.
+ */
+export const readPin = ({headers}: Frame) =>
+  /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
 
 /** 0 means no limit. */
-const atMost = (value: number, limit: Integer = 0) => (limit > 0 ? Math.min(value, Number(limit)) : value)
+const atMost = (value: number, limit: Integer = 0) =>
+  limit > 0 ? Math.min(value, Number(limit)) : value
 
 /**
- * The current pull requests (ADR-37) of a consumer. With the API of another account, an import may let only one
- * response through for each request (response type `singleton`, the default): requests are then for one message,
- * without a heartbeat.
+ * The current pull requests (ADR-37) of a consumer. With the API of another account, an import may
+ * let only one response through for each request (response type `singleton`, the default): requests
+ * are then for one message, without a heartbeat.
  */
 export class PullRequests {
   /** Number of messages that may still arrive. */
@@ -107,8 +131,9 @@ export class PullRequests {
     this.batch = body.batch
     this.expected += body.batch * times
     const payload = toJson({...body, id: this.pin})
-    for (let i = 0; i < times; i++)
+    for (let i = 0; i < times; i++) {
       this.api.connection.publish(this.subject, payload, {reply: `${this.inbox}.${++this.sent}`})
+    }
   }
 
   /** To be called for each message. */

@@ -22,7 +22,10 @@ export type PullStatus = {
   answerTo?: string
 }
 
-/** The consumer is pinned to another client (ADR-42). A request without a pin waits until that client is gone. */
+/**
+ * The consumer is pinned to another client (ADR-42). A request without a pin waits until that
+ * client is gone.
+ */
 export const OTHER_PINNED = 423
 
 const TOO_LARGE = /exceeds maxbytes/i
@@ -37,18 +40,21 @@ const CONFLICTS: [description: RegExp, meaning: Meaning][] = [
 /**
  * Reads the status of a frame; undefined if it has none.
  *
- * @param requested messages of each pull request. If none of them is delivered because the next message is too large,
- *   another request would not help.
+ * @param requested messages of each pull request. If none of them is delivered because the next
+ *   message is too large, another request would not help.
  */
 export function readStatus(frame: Frame, requested?: number): PullStatus | undefined {
   const [line = '', ...lines] = frame.headers.toString('latin1').split('\r\n')
   const match = /^NATS\/1\.0 (\d{3}) ?(.*)$/.exec(line)
   if (!match) return undefined
+
   const fields = new Map(lines.map((field) => field.split(/: */, 2) as [string, string]))
   const count = (name: string) => (fields.has(name) ? Number(fields.get(name)) || 0 : undefined)
-  const [code, description] = [Number(match[1]), match[2]!.trim()]
+  const code = Number(match[1])
+  const description = match[2]!.trim()
   const missing = count('Nats-Pending-Messages')
   const isStuck = TOO_LARGE.test(description) && missing === requested
+
   return {
     code,
     description,
@@ -65,6 +71,9 @@ function meaningOf(code: number, description: string): Meaning {
   if (code === OTHER_PINNED) return 'complete'
   // No responders: the consumer has no leader.
   if (code === 503) return 'retry'
-  if (code === 409) return CONFLICTS.find(([pattern]) => pattern.test(description))?.[1] ?? 'refused'
+  if (code === 409) {
+    return CONFLICTS.find(([pattern]) => pattern.test(description))?.[1] ?? 'refused'
+  }
+
   return 'refused'
 }

@@ -33,7 +33,10 @@ export type LossPlan = {
   forecasts?: Forecast[]
   /** Default: `Really EFFECT?` */
   question?: string
-  /** When to ask. Default: on a terminal, if a forecast has a loss. `always` needs --force without a terminal. */
+  /**
+   * When to ask. Default: on a terminal, if a forecast has a loss. `always` needs --force without a
+   * terminal.
+   */
   asks?: 'always' | 'on a terminal'
   /** The flag that answers the question, unless it is --force. */
   flag?: string
@@ -55,7 +58,10 @@ type Reporter = {
 export const ALL_STREAMS = '*'
 
 /** Prints what the server will remove, and what could not be checked. */
-export function reportForecasts(forecasts: Forecast[], {warn, notice}: Pick<Reporter, 'warn' | 'notice'>): void {
+export function reportForecasts(
+  forecasts: Forecast[],
+  {warn, notice}: Pick<Reporter, 'warn' | 'notice'>,
+): void {
   for (const {title, descriptions, loss} of forecasts) {
     for (const description of descriptions) warn(`WARNING: ${title}: ${description}`)
     if (loss.unchecked) notice(`${title}: not checked ${loss.unchecked}`)
@@ -68,8 +74,8 @@ export function toLossRecord({messages, estimated, positions}: Loss) {
 }
 
 /**
- * Proof that the user knows what some streams will lose. Every request that can remove something needs one
- * (requests.ts).
+ * Proof that the user knows what some streams will lose. Every request that can remove something
+ * needs one (requests.ts).
  */
 export class Announcement {
   private readonly streams: ReadonlySet<string>
@@ -79,10 +85,11 @@ export class Announcement {
   }
 
   /**
-   * Reports a loss in the same way for all commands: a warning with the number, then a question or, with --dry-run, the
-   * end of the command.
+   * Reports a loss in the same way for all commands: a warning with the number, then a question or,
+   * with --dry-run, the end of the command.
    *
-   * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if more would be lost after the question
+   * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if more would be lost
+   *   after the question
    */
   static async make(plan: LossPlan, flags: LossFlags, reporter: Reporter): Promise<Announcement> {
     const {effect, streams = [], forecasts = [], question = `Really ${effect}?`, asks} = plan
@@ -94,7 +101,8 @@ export class Announcement {
       throw new Exit(ExitCode.Different, {...(plan.result ?? toLossRecord(loss)), dry_run: true})
     }
 
-    const isAsking = asks === 'always' || (isInputTerminal() && (asks !== undefined || isLoss(loss)))
+    const isAsking =
+      asks === 'always' || (isInputTerminal() && (asks !== undefined || isLoss(loss)))
     if (isAsking && !flags.force) {
       await reporter.confirm(question)
       for (const {recheck} of forecasts) await recheck?.()
@@ -110,8 +118,8 @@ export class Announcement {
   }
 
   /**
-   * For what this program created itself, and what nobody else relies on: a temporary consumer, the chunks of a failed
-   * upload. test/layers.test.ts lists the files that may call this.
+   * For what this program created itself, and what nobody else relies on: a temporary consumer, the
+   * chunks of a failed upload. test/layers.test.ts lists the files that may call this.
    */
   static forOwnData(stream: string): Announcement {
     return new Announcement([stream])

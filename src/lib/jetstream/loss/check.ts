@@ -15,8 +15,8 @@ import type {ConsumerOperation, StreamOperation} from './operation.ts'
 export const conflict = (message: string) => new CliError(message, {exitCode: ExitCode.Conflict})
 
 /**
- * Checks that the server still has the state for which a change was planned. The API has no conditional requests, so
- * call this immediately before the change.
+ * Checks that the server still has the state for which a change was planned. The API has no
+ * conditional requests, so call this immediately before the change.
  *
  * @returns the stream, unless it does not exist yet
  * @throws CliError (8) if another client changed the configuration; as checkAsAnnounced
@@ -28,7 +28,8 @@ export async function checkUnchanged(
 ): Promise<StreamInfo | undefined> {
   const {kind, stream, consumer, before} = operation
   const info = await ifFound(streamInfo(api, stream))
-  const existing = consumer === undefined ? info : await ifFound(consumerInfo(api, stream, consumer))
+  const existing =
+    consumer === undefined ? info : await ifFound(consumerInfo(api, stream, consumer))
   if (!before && existing) throw conflict('it was created meanwhile')
   if (before && !(info && existing && isSameConfig(kind, existing.config, before))) {
     throw conflict('it was changed meanwhile')
@@ -44,13 +45,21 @@ export function checkAsAnnounced(loss: Loss, announced: Loss): void {
     const numbers = `${number(loss.messages)}, not ${number(announced.messages)}`
     throw conflict(`it received messages meanwhile: this would delete ${numbers}`)
   }
-  if (loss.positions > announced.positions) throw conflict('it got consumers meanwhile, which this deletes')
+  if (loss.positions > announced.positions) {
+    throw conflict('it got consumers meanwhile, which this deletes')
+  }
 }
 
-/** Whether more than twice as many are deleted as announced. A busy stream always has a few more. */
-const isFarMore = (found: Integer, announced: Integer): boolean => minus(found, announced) > announced
+/**
+ * Whether more than twice as many are deleted as announced. A busy stream always has a few more.
+ */
+const isFarMore = (found: Integer, announced: Integer): boolean =>
+  minus(found, announced) > announced
 
-/** Compares configurations without the metadata that servers add, because it is missing in lists of streams. */
+/**
+ * Compares configurations without the metadata that servers add, because it is missing in lists of
+ * streams.
+ */
 export function isSameConfig(kind: 'stream' | 'consumer', one: Json, other: Json): boolean {
   const fields = kind === 'stream' ? STREAM_FIELDS : CONSUMER_FIELDS
   return differences(withoutServerMetadata(one), withoutServerMetadata(other), fields).length === 0

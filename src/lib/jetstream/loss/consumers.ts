@@ -34,31 +34,36 @@ export const isTemporary = ({durable_name, inactive_threshold}: ConsumerConfig):
   !durable_name || Boolean(inactive_threshold)
 
 /**
- * The data that is deleted with some consumers: their positions, and in a stream with retention `interest` the messages
- * that only they need.
+ * The data that is deleted with some consumers: their positions, and in a stream with retention
+ * `interest` the messages that only they need.
  */
 export function estimateDeletedConsumers({config, state}: StreamInfo, count: number): Loss {
   if (config.retention !== 'interest') return {messages: 0, positions: count}
-  const loss = state.consumer_count === count ? exactly(state.messages) : atMost(state.messages, NO_INTEREST)
+  const loss =
+    state.consumer_count === count ? exactly(state.messages) : atMost(state.messages, NO_INTEREST)
   return {...loss, positions: count}
 }
 
 /**
- * When any consumer of a stream with retention `interest` is deleted, old servers also delete the messages that other
- * consumers gave up on.
+ * When any consumer of a stream with retention `interest` is deleted, old servers also delete the
+ * messages that other consumers gave up on.
  */
-export async function estimateTemporaryConsumer(api: JetStreamApi, {config, state}: StreamInfo): Promise<Loss> {
+export async function estimateTemporaryConsumer(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+): Promise<Loss> {
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
   if (await keepsDeadMessages(api)) return NO_LOSS
 
   const {items, missing} = await listReachableConsumers(api, config.name)
-  const canGiveUp = missing.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
+  const canGiveUp =
+    missing.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
   return canGiveUp ? atMost(state.messages, GIVEN_UP) : NO_LOSS
 }
 
 /**
- * A stream with retention `interest` deletes messages that its consumers no longer select (since server 2.10). A
- * consumer with a threshold is deleted when it is inactive for that long.
+ * A stream with retention `interest` deletes messages that its consumers no longer select (since
+ * server 2.10). A consumer with a threshold is deleted when it is inactive for that long.
  */
 async function estimateUpdate(
   api: JetStreamApi,
@@ -67,7 +72,8 @@ async function estimateUpdate(
   stream: StreamInfo,
 ): Promise<Loss> {
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
-  const endsSooner = isLower(threshold, before.inactive_threshold) || (isTemporary(after) && !isTemporary(before))
+  const endsSooner =
+    isLower(threshold, before.inactive_threshold) || (isTemporary(after) && !isTemporary(before))
   const isAffected = stream.config.retention === 'interest' && isNarrower(before, after)
   const unselected = isAffected ? await countUnselected(api, stream, before, after) : 0
   return addLosses([atMost(unselected, NO_INTEREST), whenInactive(endsSooner ? 1 : 0, stream)])
@@ -83,7 +89,10 @@ function listFilters({filter_subject: one, filter_subjects: several}: ConsumerCo
   return several?.length ? several : ['>']
 }
 
-/** The number of messages that only the old filters select; all messages if there are too many subjects to count. */
+/**
+ * The number of messages that only the old filters select; all messages if there are too many
+ * subjects to count.
+ */
 async function countUnselected(
   api: JetStreamApi,
   {config, state}: StreamInfo,
@@ -100,15 +109,25 @@ async function countUnselected(
 }
 
 /**
- * After a reset, all messages before the new position count as acknowledged, also those that the consumer gave up on.
- * An interest stream deletes them at once, a work queue when the server next checks it.
+ * After a reset, all messages before the new position count as acknowledged, also those that the
+ * consumer gave up on. An interest stream deletes them at once, a work queue when the server next
+ * checks it.
  */
-async function estimateReset(api: JetStreamApi, reset: ConsumerReset, {config, state}: StreamInfo): Promise<Loss> {
+async function estimateReset(
+  api: JetStreamApi,
+  reset: ConsumerReset,
+  {config, state}: StreamInfo,
+): Promise<Loss> {
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
-  const countBefore = (sequence: Integer) => greatest(0, least(minus(sequence, state.first_seq), state.messages))
-  if (reset.sequence) return atMost(countBefore(reset.sequence), `messages before sequence ${reset.sequence}`)
+  const countBefore = (sequence: Integer) =>
+    greatest(0, least(minus(sequence, state.first_seq), state.messages))
+  if (reset.sequence) {
+    return atMost(countBefore(reset.sequence), `messages before sequence ${reset.sequence}`)
+  }
 
   const {config: consumer, delivered} = await consumerInfo(api, reset.stream, reset.consumer)
   const canGiveUp = (consumer.max_deliver ?? -1) > 0
-  return canGiveUp ? atMost(countBefore(plus(delivered?.stream_seq ?? 0, 1)), 'messages that it gave up on') : NO_LOSS
+  return canGiveUp
+    ? atMost(countBefore(plus(delivered?.stream_seq ?? 0, 1)), 'messages that it gave up on')
+    : NO_LOSS
 }

@@ -10,8 +10,8 @@ import {applyTransform} from './transform.ts'
 export type CopyOrigin = {origin: StreamInfo; originApi: JetStreamApi}
 
 /**
- * The messages that limits delete when a stream copies those of a new source: its own limits, and those of the
- * streams that copy from it.
+ * The messages that limits delete when a stream copies those of a new source: its own limits, and
+ * those of the streams that copy from it.
  *
  * @param target the stream with its new configuration
  * @param sources the new ones with this origin
@@ -23,23 +23,29 @@ export async function estimateCopies(
   {origin, originApi}: CopyOrigin,
 ): Promise<Loss> {
   if (origin.state.messages === 0) return NO_LOSS
+
   const {name} = origin.config
   const {messages, bytes, num_subjects: subjects = 0} = origin.state
-  const counts = subjects > MAX_SUBJECTS ? [{name: '>', messages}] : await streamSubjects(originApi, name)
+  const counts =
+    subjects > MAX_SUBJECTS ? [{name: '>', messages}] : await streamSubjects(originApi, name)
   const size = Math.ceil(Number(bytes) / Number(messages)) + SOURCE_HEADER_BYTES
 
   const copies: Publication[] = []
   for (const count of counts) {
     for (const transform of sources.flatMap(listTransforms)) {
       const subject = applyTransform(transform, count.name)
-      if (subject !== undefined) copies.push({subject, messages: Number(count.messages), size, copiedBy: target})
+      if (subject !== undefined) {
+        copies.push({subject, messages: Number(count.messages), size, copiedBy: target})
+      }
     }
   }
 
   const effects = await estimatePublication(await readRoutes(api), copies)
   return addLosses(
     effects.map(({stream: {config}, loss}) => {
-      if (config.name === target.config.name) return atMost(loss.messages, `older messages for those of ${name}`)
+      if (config.name === target.config.name) {
+        return atMost(loss.messages, `older messages for those of ${name}`)
+      }
       const lost = atMost(loss.messages, `older messages of ${config.name}`)
       return loss.messages > 0 ? {...lost, otherStreams: [config.name]} : lost
     }),

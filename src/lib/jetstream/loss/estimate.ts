@@ -16,12 +16,18 @@ export async function estimateLoss(
   operation: Operation,
   info: StreamInfo | undefined,
 ): Promise<Loss> {
-  if (operation.kind === 'consumer') return info ? estimateConsumerLoss(api, operation, info) : NO_LOSS
+  if (operation.kind === 'consumer') {
+    return info ? estimateConsumerLoss(api, operation, info) : NO_LOSS
+  }
   const own = info ? await estimateOwnLoss(api, operation, info) : NO_LOSS
   return addLosses([own, await estimateOriginLoss(api, operation, info)])
 }
 
-async function estimateOwnLoss(api: JetStreamApi, operation: StreamOperation, info: StreamInfo): Promise<Loss> {
+async function estimateOwnLoss(
+  api: JetStreamApi,
+  operation: StreamOperation,
+  info: StreamInfo,
+): Promise<Loss> {
   switch (operation.action) {
     case 'create':
       return NO_LOSS

@@ -10,15 +10,23 @@ import type {Operation} from './operation.ts'
 import {estimateOriginLoss, listOrigins} from './origins.ts'
 
 /** A user may be permitted to make a change, but not to read the stream. */
-const DENIED: Loss = {...NO_LOSS, unchecked: 'whether this deletes messages: not permitted to read the stream'}
+const DENIED: Loss = {
+  ...NO_LOSS,
+  unchecked: 'whether this deletes messages: not permitted to read the stream',
+}
 
 /**
  * Finds out what the server will remove because of an operation, for a command to announce.
  *
  * @param title what is changed: `Stream ORDERS`
  */
-export async function forecastLoss(api: JetStreamApi, title: string, operation: Operation): Promise<Forecast> {
-  const estimate = async () => estimateLoss(api, operation, await ifFound(streamInfo(api, operation.stream)))
+export async function forecastLoss(
+  api: JetStreamApi,
+  title: string,
+  operation: Operation,
+): Promise<Forecast> {
+  const estimate = async () =>
+    estimateLoss(api, operation, await ifFound(streamInfo(api, operation.stream)))
   const loss = await ifPermitted(estimate())
   if (!loss) return toForecast(title, operation, DENIED)
 
@@ -29,11 +37,18 @@ export async function forecastLoss(api: JetStreamApi, title: string, operation: 
   return {...toForecast(title, operation, loss), recheck}
 }
 
-/** Creating a stream that exists changes nothing, so only a new one with a mirror or sources can delete something. */
-export async function forecastNewStream(api: JetStreamApi, config: StreamConfig): Promise<Forecast> {
+/**
+ * Creating a stream that exists changes nothing, so only a new one with a mirror or sources can
+ * delete something.
+ */
+export async function forecastNewStream(
+  api: JetStreamApi,
+  config: StreamConfig,
+): Promise<Forecast> {
   const title = `Stream ${config.name}`
   const operation = {kind: 'stream', stream: config.name, action: 'create', after: config} as const
-  const isHarmless = listOrigins(config).length === 0 || (await ifPermitted(ifFound(streamInfo(api, config.name))))
+  const isHarmless =
+    listOrigins(config).length === 0 || (await ifPermitted(ifFound(streamInfo(api, config.name))))
   return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
 }
 
@@ -51,20 +66,48 @@ export async function forecastSavedConsumer(
   if (!hasFilter && !isTemporary(config)) return toForecast(title, creation, NO_LOSS)
 
   const existing = name ? await ifPermitted(ifFound(consumerInfo(api, stream, name))) : undefined
-  if (existing) return forecastLoss(api, title, {...subject, action: 'update', before: existing.config, after: config})
-  return isTemporary(config) ? forecastLoss(api, title, creation) : toForecast(title, creation, NO_LOSS)
+  if (existing) {
+    return forecastLoss(api, title, {
+      ...subject,
+      action: 'update',
+      before: existing.config,
+      after: config,
+    })
+  }
+
+  return isTemporary(config)
+    ? forecastLoss(api, title, creation)
+    : toForecast(title, creation, NO_LOSS)
 }
 
-/** The messages that are deleted with some consumers. @param info undefined if the stream cannot be read */
-export function forecastDeletedConsumers(stream: string, info: StreamInfo | undefined, count: number): Forecast {
-  const unknown = {...NO_LOSS, unchecked: 'whether this deletes messages: the stream cannot be read'}
+/**
+ * The messages that are deleted with some consumers.
+ *
+ * @param info undefined if the stream cannot be read
+ */
+export function forecastDeletedConsumers(
+  stream: string,
+  info: StreamInfo | undefined,
+  count: number,
+): Forecast {
+  const unknown = {
+    ...NO_LOSS,
+    unchecked: 'whether this deletes messages: the stream cannot be read',
+  }
   const loss = info ? {...estimateDeletedConsumers(info, count), positions: 0} : unknown
   return toForecast(`Stream ${stream}`, {stream, action: 'delete'}, loss)
 }
 
 /** What other streams lose if a stream is deleted. */
-export async function forecastDeletedStream(api: JetStreamApi, info: StreamInfo): Promise<Forecast> {
+export async function forecastDeletedStream(
+  api: JetStreamApi,
+  info: StreamInfo,
+): Promise<Forecast> {
   const {config} = info
   const operation = {kind: 'stream', stream: config.name, action: 'delete', before: config} as const
-  return toForecast(`Stream ${config.name}`, operation, await estimateOriginLoss(api, operation, info))
+  return toForecast(
+    `Stream ${config.name}`,
+    operation,
+    await estimateOriginLoss(api, operation, info),
+  )
 }

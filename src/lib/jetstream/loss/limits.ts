@@ -13,12 +13,23 @@ export const KEEPS_WITH_DISCARD_NEW = '2.10.27'
 const EXPIRING_SOON = 10 * 60_000
 
 /** What servers delete from a stream after its update, as tested with 2.9, 2.10 and 2.15. */
-export async function estimateNewLimits(api: JetStreamApi, info: StreamInfo, after: StreamConfig): Promise<Loss> {
+export async function estimateNewLimits(
+  api: JetStreamApi,
+  info: StreamInfo,
+  after: StreamConfig,
+): Promise<Loss> {
   const {config, state} = info
   const {messages} = state
-  // Consumers without a threshold get that of the stream, at the latest when the server starts again.
-  const isLimited = isLower(after.consumer_limits?.inactive_threshold, config.consumer_limits?.inactive_threshold)
-  const found: Loss[] = [whenInactive(isLimited ? state.consumer_count : 0, {...info, config: after})]
+
+  // Consumers without a threshold get that of the stream, at the latest when the server starts
+  // again.
+  const isLimited = isLower(
+    after.consumer_limits?.inactive_threshold,
+    config.consumer_limits?.inactive_threshold,
+  )
+  const found: Loss[] = [
+    whenInactive(isLimited ? state.consumer_count : 0, {...info, config: after}),
+  ]
   if (messages === 0) return mergeLosses(found, messages)
 
   const hasTooMany = isExceeded(after.max_msgs, messages)
@@ -27,17 +38,26 @@ export async function estimateNewLimits(api: JetStreamApi, info: StreamInfo, aft
     if (hasTooMany) found.push(exactly(minus(messages, after.max_msgs!)))
     if (isTooLarge) found.push(atMost(messages, 'older messages'))
   }
-  // Older servers delete these later: when the next message of the subject arrives, or when they start.
+
+  // Older servers delete these later: when the next message of the subject arrives, or when they
+  // start.
   if (isLower(after.max_msgs_per_subject, config.max_msgs_per_subject)) {
     const excess = await countAboveLimit(api, info, after.max_msgs_per_subject)
     found.push(excess === undefined ? atMost(messages, 'older messages') : exactly(excess))
   }
+
   if (isLower(after.max_age, config.max_age)) {
     found.push(atMost(await countExpiring(api, info, after.max_age), 'older messages'))
   }
+
   if (after.retention === 'interest' && config.retention !== 'interest') {
-    found.push(state.consumer_count === 0 ? exactly(messages) : atMost(messages, 'messages without interest'))
+    found.push(
+      state.consumer_count === 0
+        ? exactly(messages)
+        : atMost(messages, 'messages without interest'),
+    )
   }
+
   return mergeLosses(found, messages)
 }
 
@@ -45,12 +65,19 @@ async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<
   return discard !== 'new' || !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
 }
 
-const isExceeded = (limit: Integer | undefined, value: Integer) => isInteger(limit) && limit > 0 && value > limit
+const isExceeded = (limit: Integer | undefined, value: Integer) =>
+  isInteger(limit) && limit > 0 && value > limit
 /** Whether a limit is lower than before. 0 and -1 mean no limit. */
-export const isLower = (limit: Integer | undefined, before: Integer | undefined): limit is Integer =>
+export const isLower = (
+  limit: Integer | undefined,
+  before: Integer | undefined,
+): limit is Integer =>
   isInteger(limit) && limit > 0 && !(isInteger(before) && before > 0 && before <= limit)
 
-/** The number of messages above a limit for each subject; undefined if there are too many subjects to count. */
+/**
+ * The number of messages above a limit for each subject; undefined if there are too many subjects
+ * to count.
+ */
 async function countAboveLimit(
   api: JetStreamApi,
   {config, state}: StreamInfo,
@@ -65,11 +92,19 @@ async function countAboveLimit(
     .reduce<Integer>((sum, {messages}) => plus(sum, minus(messages, limit)), 0)
 }
 
-/** The number of messages that expire now or soon. Counts sequences, so it can include deleted messages. */
-async function countExpiring(api: JetStreamApi, {config, state, ts}: StreamInfo, maxAge: Integer): Promise<Integer> {
+/**
+ * The number of messages that expire now or soon. Counts sequences, so it can include deleted
+ * messages.
+ */
+async function countExpiring(
+  api: JetStreamApi,
+  {config, state, ts}: StreamInfo,
+  maxAge: Integer,
+): Promise<Integer> {
   const now = Date.parse(ts ?? '') || Date.now()
   const oldest = now + EXPIRING_SOON - Number(maxAge) / 1e6
   if (Date.parse(state.first_ts ?? '') >= oldest) return 0
+
   // The first message to keep is between these sequences.
   let from = state.first_seq
   let to = plus(state.last_seq, 1)
@@ -79,5 +114,6 @@ async function countExpiring(api: JetStreamApi, {config, state, ts}: StreamInfo,
     if (message && Date.parse(message.time) < oldest) from = plus(message.seq, 1)
     else to = middle
   }
+
   return least(minus(from, state.first_seq), state.messages)
 }

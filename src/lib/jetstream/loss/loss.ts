@@ -9,7 +9,10 @@ export type Loss = {
   estimated?: string
   /** Number of consumers that lose their position. */
   positions: number
-  /** The messages that an interest stream deletes at most, if these consumers are deleted for being inactive. */
+  /**
+   * The messages that an interest stream deletes at most, if these consumers are deleted for being
+   * inactive.
+   */
   later?: Integer
   /** The streams that lose messages although the request is about another one. */
   otherStreams?: string[]
@@ -40,6 +43,7 @@ export function addLosses(losses: Loss[]): Loss {
   const kinds = new Set(deleting.map(({estimated = 'own messages'}) => estimated))
   const otherStreams = new Set(losses.flatMap((loss) => loss.otherStreams ?? []))
   const unchecked = losses.flatMap((loss) => loss.unchecked ?? [])
+
   return {
     messages: losses.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0),
     estimated: isEstimated ? [...kinds].join(' and ') : undefined,
@@ -50,7 +54,11 @@ export function addLosses(losses: Loss[]): Loss {
   }
 }
 
-/** Combines losses of one stream that can be the same messages. @param stored the number of its messages */
+/**
+ * Combines losses of one stream that can be the same messages.
+ *
+ * @param stored the number of its messages
+ */
 export function mergeLosses(losses: Loss[], stored: Integer): Loss {
   const sum = addLosses(losses)
   const deleting = losses.filter(({messages}) => messages > 0)

@@ -3,13 +3,22 @@ import {least} from '../../base/integers.ts'
 import {ifFound, JetStreamApi} from '../api.ts'
 import {sameValue} from '../config/fields.ts'
 import {isSystemStream} from '../name.ts'
-import {isNamed, type StreamConfig, type StreamInfo, type StreamSource, streamInfo} from '../streams.ts'
+import {
+  isNamed,
+  type StreamConfig,
+  type StreamInfo,
+  type StreamSource,
+  streamInfo,
+} from '../streams.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {type CopyOrigin, estimateCopies} from './copies.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
 import type {StreamOperation} from './operation.ts'
 
-/** Short, because other accounts often export only what a mirror needs, and a leaf node may be offline. */
+/**
+ * Short, because other accounts often export only what a mirror needs, and a leaf node may be
+ * offline.
+ */
 const MAX_WAIT_MS = 1000
 
 /** The mirror and the sources of a stream. */
@@ -19,14 +28,18 @@ export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
 }
 
 /** The origins that only `config` has, or with other filters than `other`. */
-export function listAddedOrigins(config: StreamConfig | undefined, other: StreamConfig | undefined): StreamSource[] {
+export function listAddedOrigins(
+  config: StreamConfig | undefined,
+  other: StreamConfig | undefined,
+): StreamSource[] {
   const others = listOrigins(other)
   return listOrigins(config).filter((origin) => !others.some((old) => sameValue(origin, old)))
 }
 
 /**
- * What is lost because a stream begins or ceases to copy from others. Servers copy with a consumer, which has the same
- * effects on the origin as any other, and the copies can exceed the limits of the stream.
+ * What is lost because a stream begins or ceases to copy from others. Servers copy with a consumer,
+ * which has the same effects on the origin as any other, and the copies can exceed the limits of
+ * the stream.
  *
  * @param info the stream as it is now; undefined if it does not exist
  */
@@ -36,7 +49,9 @@ export async function estimateOriginLoss(
   info: StreamInfo | undefined,
 ): Promise<Loss> {
   const added = listAddedOrigins(after, before)
-  const removed = listAddedOrigins(before, after).filter((old) => !added.some((one) => isSame(one, old)))
+  const removed = listAddedOrigins(before, after).filter(
+    (old) => !added.some((one) => isSame(one, old)),
+  )
   const target = action === 'update' && info ? {...info, config: after} : undefined
   const losses: Loss[] = []
 
@@ -48,9 +63,15 @@ export async function estimateOriginLoss(
     }
     losses.push(await examine(api, source, estimate))
   }
+
   for (const source of distinct(removed)) {
-    losses.push(await examine(api, source, async (found) => attribute(await estimateRemoved(found, info), source)))
+    losses.push(
+      await examine(api, source, async (found) =>
+        attribute(await estimateRemoved(found, info), source),
+      ),
+    )
   }
+
   return addLosses(losses)
 }
 
@@ -70,7 +91,10 @@ async function examine(
   estimate: (found: CopyOrigin) => Promise<Loss>,
 ): Promise<Loss> {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)
-  const originApi = external?.api ? new JetStreamApi(api.connection, {prefix: external.api, timeout}) : api
+  const originApi = external?.api
+    ? new JetStreamApi(api.connection, {prefix: external.api, timeout})
+    : api
+
   try {
     const origin = await ifFound(streamInfo(originApi, name))
     return origin ? await estimate({origin, originApi}) : NO_LOSS
@@ -82,15 +106,23 @@ async function examine(
   }
 }
 
-/** A stream that mirrors a work queue, or has it as a source, removes the messages from the work queue. */
+/**
+ * A stream that mirrors a work queue, or has it as a source, removes the messages from the work
+ * queue.
+ */
 async function estimateAdded({origin, originApi}: CopyOrigin): Promise<Loss> {
   const {name, retention} = origin.config
-  if (retention === 'workqueue') return atMost(origin.state.messages, `messages from work queue ${name}`)
+  if (retention === 'workqueue') {
+    return atMost(origin.state.messages, `messages from work queue ${name}`)
+  }
   return estimateDead(originApi, origin)
 }
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */
-async function estimateRemoved({origin, originApi}: CopyOrigin, copy: StreamInfo | undefined): Promise<Loss> {
+async function estimateRemoved(
+  {origin, originApi}: CopyOrigin,
+  copy: StreamInfo | undefined,
+): Promise<Loss> {
   const {name, retention} = origin.config
   if (retention !== 'interest') return NO_LOSS
   const dead = await estimateDead(originApi, origin)

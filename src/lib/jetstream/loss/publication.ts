@@ -39,7 +39,9 @@ export type StreamEffect = {
 
 /** Up to this many subjects are counted with a request for each. */
 const MAX_REQUESTS = 64
-/** The maximum number of bytes that are read to count the messages that a limit in bytes deletes. */
+/**
+ * The maximum number of bytes that are read to count the messages that a limit in bytes deletes.
+ */
 const MAX_READ_BYTES = 64 * 2 ** 20
 /** A file stores the length of the headers, if a message has some. */
 const HEADER_LENGTH_BYTES = 4
@@ -47,10 +49,11 @@ const HEADER_LENGTH_BYTES = 4
 const WILDCARD_BYTES = 32
 
 /**
- * Finds out what happens in all streams that store some new messages, including mirrors and streams with sources. See
- * `routes.gaps` for streams that could not be considered.
+ * Finds out what happens in all streams that store some new messages, including mirrors and streams
+ * with sources. See `routes.gaps` for streams that could not be considered.
  *
- * @param removed messages that are deleted first, by the name of their stream and with their subjects there
+ * @param removed messages that are deleted first, by the name of their stream and with their
+ *   subjects there
  * @returns an effect for each of these streams, also for those that lose nothing
  */
 export function estimatePublication(
@@ -61,10 +64,15 @@ export function estimatePublication(
   const arrivals = new Map<StreamInfo, Arrival>()
   for (const {subject: published, messages, size, copiedBy} of publications) {
     if (messages === 0) continue
+
     const destinations = copiedBy ? routes.findFrom(copiedBy, published) : routes.find(published)
     for (const {stream, subject, addedBytes, isCertain} of destinations) {
       const arrival = arrivals.get(stream) ?? {added: [], isCertain: true}
-      arrival.added.push({subject, messages, size: size + addedBytes + estimateOverhead(stream.config, subject)})
+      arrival.added.push({
+        subject,
+        messages,
+        size: size + addedBytes + estimateOverhead(stream.config, subject),
+      })
       arrival.isCertain &&= isCertain
       arrivals.set(stream, arrival)
     }
@@ -113,7 +121,8 @@ function sum(amounts: Iterable<Amount>): Amount {
 }
 
 /** How far a value is above a limit. 0 and -1 mean no limit. */
-const excess = (value: number, limit: Integer = 0) => (limit > 0 ? Math.max(0, value - Number(limit)) : 0)
+const excess = (value: number, limit: Integer = 0) =>
+  limit > 0 ? Math.max(0, value - Number(limit)) : 0
 
 async function estimateEffect(
   api: JetStreamApi,
@@ -124,7 +133,10 @@ async function estimateEffect(
   const {config, state} = stream
   const removedBySubject = sumBySubject(config, removed)
   const freed = sum(removedBySubject.values())
-  const existing = {messages: Number(state.messages) - freed.messages, bytes: Number(state.bytes) - freed.bytes}
+  const existing = {
+    messages: Number(state.messages) - freed.messages,
+    bytes: Number(state.bytes) - freed.bytes,
+  }
 
   const bySubject = await applySubjectLimit(api, stream, added, removedBySubject)
   const {kept} = bySubject
@@ -140,7 +152,8 @@ async function estimateEffect(
   if (config.discard === 'new') {
     const replaces = !config.discard_new_per_subject
     const [refusesAt] = replaces ? streamLimits : [...streamLimits, ...subjectLimit]
-    const forBytes = excessBytes > 0 && (await overfills(api)) ? await countOldest(api, stream, excessBytes) : 0
+    const forBytes =
+      excessBytes > 0 && (await overfills(api)) ? await countOldest(api, stream, excessBytes) : 0
     const deleted = Math.min(existing.messages, (replaces ? bySubject.deleted : 0) + forBytes)
     const limits = replaces ? subjectLimit : []
     if (forBytes > 0) limits.push('max_bytes')
@@ -149,9 +162,14 @@ async function estimateEffect(
   }
 
   const forBytes = await countOldest(api, stream, excessBytes)
-  const deleted = Math.min(existing.messages, bySubject.deleted + Math.max(excessMessages, forBytes))
+  const deleted = Math.min(
+    existing.messages,
+    bySubject.deleted + Math.max(excessMessages, forBytes),
+  )
   const limits = [...subjectLimit, ...streamLimits]
-  const exceedsAlone = excess(kept.messages, config.max_msgs) > 0 || excess(kept.bytes, config.max_bytes) > 0
+  const exceedsAlone =
+    excess(kept.messages, config.max_msgs) > 0 || excess(kept.bytes, config.max_bytes) > 0
+
   return {
     stream,
     loss: toLoss(deleted, isExact && excessBytes === 0 && limits.length < 2),
@@ -160,7 +178,10 @@ async function estimateEffect(
   }
 }
 
-/** Old servers accept a message if its body fits below max_bytes, and then delete older ones for its overhead. */
+/**
+ * Old servers accept a message if its body fits below max_bytes, and then delete older ones for its
+ * overhead.
+ */
 async function overfills(api: JetStreamApi): Promise<boolean> {
   return !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))
 }
@@ -191,7 +212,15 @@ async function applySubjectLimit(
   const {config} = stream
   const added = sumBySubject(config, publications)
   const all = sum(added.values())
-  const effect = {isReached: false, deleted: 0, isExact: true, dropsNew: false, kept: all, growth: all.messages}
+  const effect = {
+    isReached: false,
+    deleted: 0,
+    isExact: true,
+    dropsNew: false,
+    kept: all,
+    growth: all.messages,
+  }
+
   const limit = Number(config.max_msgs_per_subject ?? 0)
   if (limit <= 0) return effect
 
@@ -204,6 +233,7 @@ async function applySubjectLimit(
   const counts = await countMessages(api, stream, subjects)
   const kept: Amount[] = []
   effect.growth = 0
+
   for (const [subject, {messages, bytes, largest}] of added) {
     const existing = (counts.get(subject) ?? 0) - (removed.get(subject)?.messages ?? 0)
     const above = excess(existing + messages, limit)
@@ -215,34 +245,54 @@ async function applySubjectLimit(
     effect.growth += remaining - deleted
     kept.push({messages: remaining, bytes: Math.min(bytes, remaining * largest)})
   }
+
   return {...effect, kept: sum(kept)}
 }
 
-/** The number of existing messages that a limit for each subject can delete, if the subjects have wildcards. */
-async function countReplaceable(api: JetStreamApi, stream: StreamInfo, patterns: string[], added: number) {
+/**
+ * The number of existing messages that a limit for each subject can delete, if the subjects have
+ * wildcards.
+ */
+async function countReplaceable(
+  api: JetStreamApi,
+  stream: StreamInfo,
+  patterns: string[],
+  added: number,
+) {
   const {config, state} = stream
   if (Number(state.num_subjects ?? 0) > MAX_SUBJECTS) return Math.min(added, Number(state.messages))
 
   const matches = matcher(patterns)
   let replaceable = 0
   for (const [subject, count] of await countMessages(api, stream, patterns)) {
-    if (matches(subject)) replaceable += Math.min(count, excess(count + added, config.max_msgs_per_subject))
+    if (matches(subject)) {
+      replaceable += Math.min(count, excess(count + added, config.max_msgs_per_subject))
+    }
   }
   return Math.min(added, replaceable)
 }
 
-/** The number of messages on each subject that matches one of the patterns, and possibly on others. */
+/**
+ * The number of messages on each subject that matches one of the patterns, and possibly on others.
+ */
 async function countMessages(api: JetStreamApi, {config, state}: StreamInfo, patterns: string[]) {
   if (state.messages === 0) return new Map<string, number>()
   const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
-  const lists = await mapConcurrently(filters, 8, (filter) => streamSubjects(api, config.name, filter))
+  const lists = await mapConcurrently(filters, 8, (filter) =>
+    streamSubjects(api, config.name, filter),
+  )
   return new Map(lists.flat().map(({name, messages}) => [name, Number(messages)]))
 }
 
 /** How many of the oldest messages of a stream are needed to free some bytes, at most. */
-async function countOldest(api: JetStreamApi, {config, state}: StreamInfo, bytes: number): Promise<number> {
+async function countOldest(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  bytes: number,
+): Promise<number> {
   if (bytes === 0) return 0
   if (bytes >= state.bytes) return Number(state.messages)
+
   const smallest = storedSize(config, '.', 0)
   // Other streams are read with a request for each message, or a consumer changes what they keep.
   if (bytes > MAX_READ_BYTES || config.retention !== 'limits') return Math.ceil(bytes / smallest)
@@ -254,7 +304,13 @@ async function countOldest(api: JetStreamApi, {config, state}: StreamInfo, bytes
     left -= storedSize(config, subject, headers.length + body.length)
     return left <= 0
   }
-  const slice = {stream: config.name, subjects: [], start: {sequence: state.first_seq}, end: state.last_seq}
+
+  const slice = {
+    stream: config.name,
+    subjects: [],
+    start: {sequence: state.first_seq},
+    end: state.last_seq,
+  }
   await ifPermitted(readSlice(api, slice, {message}, {warn: () => {}}))
   return count + Math.ceil(Math.max(0, left) / smallest)
 }

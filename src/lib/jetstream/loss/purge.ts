@@ -12,7 +12,8 @@ export async function countPurged(
   warn: (text: string) => void,
 ): Promise<Integer> {
   if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, warn)
-  const matching = subject === undefined ? [info.state] : await streamSubjects(api, info.config.name, subject)
+  const matching =
+    subject === undefined ? [info.state] : await streamSubjects(api, info.config.name, subject)
   const count = matching.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
   return greatest(0, minus(count, keep))
 }
@@ -27,11 +28,18 @@ async function countUntil(
   const last = least(end, state.last_seq)
   if (last < state.first_seq) return 0
   if (subject === undefined && !state.num_deleted) return plus(minus(last, state.first_seq), 1)
+
   let count = 0
   const message = () => {
     count++
   }
-  const slice = {stream: config.name, subjects: subject ? [subject] : [], start: {sequence: 1}, end: last}
+
+  const slice = {
+    stream: config.name,
+    subjects: subject ? [subject] : [],
+    start: {sequence: 1},
+    end: last,
+  }
   await readSlice(api, {...slice, headersOnly: true}, {message}, {warn})
   return count
 }

@@ -6,7 +6,10 @@ import {type StreamInfo, streamInfo} from '../streams.ts'
 import {type Forecast, toForecast} from './announcement.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
 
-/** Short, because a stream without a leader never responds, and removing a replica can be the way to repair it. */
+/**
+ * Short, because a stream without a leader never responds, and removing a replica can be the way to
+ * repair it.
+ */
 const MAX_WAIT_MS = 2000
 
 export type ReplicaForecast = Forecast & {
@@ -15,8 +18,8 @@ export type ReplicaForecast = Forecast & {
 }
 
 /**
- * Finds out what is lost if a stream loses its replica on a server. The cluster replaces it with an empty one, which
- * catches up from the other replicas, if there are any.
+ * Finds out what is lost if a stream loses its replica on a server. The cluster replaces it with an
+ * empty one, which catches up from the other replicas, if there are any.
  *
  * @throws ApiError (3) if the stream does not exist
  */
@@ -42,7 +45,10 @@ export async function forecastRemovedReplica(
   }
 }
 
-/** @param peer a name or a peer ID. Servers do not report the ID of the leader, which has eight characters */
+/**
+ * @param peer a name or a peer ID. Servers do not report the ID of the leader, which has eight
+ *   characters
+ */
 function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boolean {
   if (!cluster?.name || !cluster.leader) return false
   const others = listPeers(cluster)
@@ -51,8 +57,13 @@ function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boo
 }
 
 /** Consumers can have fewer replicas than their stream. */
-async function countLostConsumers(api: JetStreamApi, {config, state}: StreamInfo, peer: string): Promise<number> {
+async function countLostConsumers(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  peer: string,
+): Promise<number> {
   if (state.consumer_count === 0) return 0
   const {items} = await listReachableConsumers(api, config.name)
-  return items.filter(({cluster}) => cluster?.leader === peer && listPeers(cluster).length === 0).length
+  return items.filter(({cluster}) => cluster?.leader === peer && listPeers(cluster).length === 0)
+    .length
 }

@@ -4,17 +4,28 @@ import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers
 import type {StreamConfig} from '../streams.ts'
 import {ALL_STREAMS, type Announcement} from './announcement.ts'
 
-// All requests after which a server can remove something. No other file may contain their subjects. Each function
-// throws as JetStreamApi.request.
+// All requests after which a server can remove something. No other file may contain their subjects.
+// Each function throws as JetStreamApi.request.
 
-/** A new mirror or source can empty a work queue. Commands use `createStream`, which checks the configuration. */
-export function sendNewStream(api: JetStreamApi, config: StreamConfig, announcement: Announcement): Promise<Json> {
+/**
+ * A new mirror or source can empty a work queue. Commands use `createStream`, which checks the
+ * configuration.
+ */
+export function sendNewStream(
+  api: JetStreamApi,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<Json> {
   announcement.check(config.name)
   return api.request(`STREAM.CREATE.${config.name}`, config)
 }
 
 /** Commands use `updateStream`, which checks the configuration. */
-export function sendStreamUpdate(api: JetStreamApi, config: StreamConfig, announcement: Announcement): Promise<Json> {
+export function sendStreamUpdate(
+  api: JetStreamApi,
+  config: StreamConfig,
+  announcement: Announcement,
+): Promise<Json> {
   announcement.check(config.name)
   return api.request(`STREAM.UPDATE.${config.name}`, config)
 }
@@ -54,7 +65,8 @@ export async function purgeStream(
   {timeout, canRepeat}: {timeout?: number; canRepeat?: boolean} = {},
 ): Promise<Integer> {
   announcement.check(stream)
-  // No message is below sequence 1, but the server treats 0 and 1 as no limit and would delete everything.
+  // No message is below sequence 1, but the server treats 0 and 1 as no limit and would delete
+  // everything.
   if (selection.seq !== undefined && selection.seq <= 1) return 0
   const {purged} = await api.request(`STREAM.PURGE.${stream}`, selection, timeout, canRepeat)
   return readInteger(purged)
@@ -133,7 +145,11 @@ export async function removeServer(
 }
 
 /** Deletes all streams of an account. Needs the system account. */
-export async function purgeAccount(api: JetStreamApi, account: string, announcement: Announcement): Promise<void> {
+export async function purgeAccount(
+  api: JetStreamApi,
+  account: string,
+  announcement: Announcement,
+): Promise<void> {
   announcement.check(ALL_STREAMS)
   await api.request(`ACCOUNT.PURGE.${account}`)
 }

@@ -15,9 +15,15 @@ import {applyTransform} from './transform.ts'
 /** A stream that stores a published message. */
 export type Destination = {
   stream: StreamInfo
-  /** The subject in that stream. It has wildcards if the published one has some, or a transform is random. */
+  /**
+   * The subject in that stream. It has wildcards if the published one has some, or a transform is
+   * random.
+   */
   subject: string
-  /** Where the stream gets the message, by a mirror, source or republishing. Absent if it acknowledges the message. */
+  /**
+   * Where the stream gets the message, by a mirror, source or republishing. Absent if it
+   * acknowledges the message.
+   */
   from?: Destination
   /** False if the stream may store only some of the messages, or none. */
   isCertain: boolean
@@ -25,7 +31,10 @@ export type Destination = {
   addedBytes: number
 }
 
-/** The size of Nats-Stream-Source, and of the headers of a republished message, without names and subjects. */
+/**
+ * The size of Nats-Stream-Source, and of the headers of a republished message, without names and
+ * subjects.
+ */
 export const SOURCE_HEADER_BYTES = 80
 const REPUBLISH_HEADER_BYTES = 170
 
@@ -42,7 +51,10 @@ export function listTransforms({subject_transforms, filter_subject}: StreamSourc
 /** Knows which streams of an account and domain store a subject, and which copy it from there. */
 export class Routes {
   readonly api: JetStreamApi
-  /** Why streams may be missing: `stream ORDERS cannot be reached: …`. Empty if all streams are known. */
+  /**
+   * Why streams may be missing: `stream ORDERS cannot be reached: …`. Empty if all streams are
+   * known.
+   */
   readonly gaps: string[]
   private readonly byName = new Map<string, StreamInfo>()
   private readonly bySubject = new SubjectIndex<{stream: StreamInfo; pattern: string}>()
@@ -53,7 +65,10 @@ export class Routes {
     this.gaps = gaps
     for (const stream of streams) {
       this.byName.set(stream.config.name, stream)
-      for (const pattern of stream.config.subjects ?? []) this.bySubject.add(pattern, {stream, pattern})
+      for (const pattern of stream.config.subjects ?? []) {
+        this.bySubject.add(pattern, {stream, pattern})
+      }
+
       for (const source of listLocalSources(stream.config)) {
         const copiers = this.copiers.get(source.name) ?? []
         copiers.push({stream, source})
@@ -66,12 +81,17 @@ export class Routes {
     return this.byName.get(name)
   }
 
-  /** The streams that store messages on a subject, which may have wildcards. Those that acknowledge them come first. */
+  /**
+   * The streams that store messages on a subject, which may have wildcards. Those that acknowledge
+   * them come first.
+   */
   find(subject: string): Destination[] {
     return this.follow(this.findListeners(subject, {isCertain: true, addedBytes: 0}))
   }
 
-  /** A stream that gets a message from one of its sources, and the streams that get it from there. */
+  /**
+   * A stream that gets a message from one of its sources, and the streams that get it from there.
+   */
   findFrom(stream: StreamInfo, subject: string): Destination[] {
     return this.follow(enter(stream, subject, {isCertain: true, addedBytes: 0}))
   }
@@ -105,9 +125,14 @@ export class Routes {
         if (subject === undefined) return []
 
         const {src, dest} = transform
-        const header = SOURCE_HEADER_BYTES + Buffer.byteLength([name, src, dest, from.subject].join(''))
+        const header =
+          SOURCE_HEADER_BYTES + Buffer.byteLength([name, src, dest, from.subject].join(''))
         const addedBytes = from.addedBytes + (stream.config.mirror ? 0 : header)
-        return enter(stream, subject, {from, addedBytes, isCertain: from.isCertain && covers(src || '>', from.subject)})
+        return enter(stream, subject, {
+          from,
+          addedBytes,
+          isCertain: from.isCertain && covers(src || '>', from.subject),
+        })
       }),
     )
   }
@@ -117,9 +142,11 @@ export class Routes {
     const subject = republish ? applyTransform(republish, from.subject) : undefined
     if (!republish || subject === undefined) return []
 
-    // It depends on the version of the server whether a stream republishes what it has copied from another one.
+    // It depends on the version of the server whether a stream republishes what it has copied from
+    // another one.
     const isCertain = from.isCertain && !from.from && covers(republish.src || '>', from.subject)
-    const addedBytes = from.addedBytes + REPUBLISH_HEADER_BYTES + Buffer.byteLength(name + from.subject)
+    const addedBytes =
+      from.addedBytes + REPUBLISH_HEADER_BYTES + Buffer.byteLength(name + from.subject)
     return this.findListeners(subject, {from, isCertain, addedBytes})
   }
 }
@@ -134,15 +161,22 @@ function enter(stream: StreamInfo, subject: string, way: Way): Destination[] {
 
   const transformed = {...way, stream, subject: applyTransform(transform, subject) ?? subject}
   if (covers(source, subject)) return [transformed]
-  return [transformed, {...way, stream, subject}].map((destination) => ({...destination, isCertain: false}))
+  return [transformed, {...way, stream, subject}].map((destination) => ({
+    ...destination,
+    isCertain: false,
+  }))
 }
 
 function hasPassed(destination: Destination | undefined, stream: StreamInfo): boolean {
-  return destination !== undefined && (destination.stream === stream || hasPassed(destination.from, stream))
+  return (
+    destination !== undefined &&
+    (destination.stream === stream || hasPassed(destination.from, stream))
+  )
 }
 
 /**
- * Reads the streams of an account as they are now. Streams of other accounts and domains are not seen.
+ * Reads the streams of an account as they are now. Streams of other accounts and domains are not
+ * seen.
  *
  * @param names the streams to use if the user may not list streams
  */

@@ -10,8 +10,8 @@ const RANDOM = /\{\{\s*random\s*\(/i
 const mappings = new WeakMap<Transform, (subject: string) => string | undefined>()
 
 /**
- * Applies a subject transform of a stream (ADR-36). The result has wildcards if the subject has some, or if it cannot
- * be predicted, as with `random`.
+ * Applies a subject transform of a stream (ADR-36). The result has wildcards if the subject has
+ * some, or if it cannot be predicted, as with `random`.
  *
  * @returns undefined if the transform does not apply to the subject
  */
@@ -20,8 +20,12 @@ export function applyTransform(transform: Transform, subject: string): string | 
   if (!overlap(source, subject)) return undefined
   if (!transform.dest) return subject
 
-  const mapped = hasWildcard(subject) ? undefined : compile(transform, source, transform.dest)(subject)
-  return mapped ?? transformPattern(source.split('.'), transform.dest.split('.'), subject.split('.'))
+  const mapped = hasWildcard(subject)
+    ? undefined
+    : compile(transform, source, transform.dest)(subject)
+  return (
+    mapped ?? transformPattern(source.split('.'), transform.dest.split('.'), subject.split('.'))
+  )
 }
 
 function compile(transform: Transform, source: string, destination: string) {
@@ -33,6 +37,7 @@ function compile(transform: Transform, source: string, destination: string) {
     if (!(error instanceof UsageError)) throw error
     mapping = () => undefined
   }
+
   mappings.set(transform, mapping)
   return mapping
 }
@@ -59,7 +64,10 @@ function transformPattern(source: string[], destination: string[], pattern: stri
   return result.join('.')
 }
 
-/** The position in the source of the wildcard that a token of the destination repeats, if it is such a token. */
+/**
+ * The position in the source of the wildcard that a token of the destination repeats, if it is such
+ * a token.
+ */
 function findWildcard(source: string[], token: string): number | undefined {
   const [, short, long] = WILDCARD.exec(token) ?? []
   const positions = source.flatMap((part, i) => (part === '*' ? [i] : []))

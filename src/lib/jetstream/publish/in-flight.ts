@@ -29,7 +29,10 @@ export type PendingMessage<T> = {
   isKnown?: boolean
 }
 
-/** Maximum number of messages in flight. A server queues 10,000 for each stream, from all publishers. */
+/**
+ * Maximum number of messages in flight. A server queues 10,000 for each stream, from all
+ * publishers.
+ */
 const MAX_MESSAGES = 4096
 const MAX_BYTES = 4 * 1024 * 1024
 
@@ -40,8 +43,8 @@ export class InFlight<T extends Outgoing> {
   /** Number of the last stored message. */
   lastStored = 0
   /**
-   * For each stream: the sequence of the last message that was stored before all messages in flight, and the highest
-   * sequence.
+   * For each stream: the sequence of the last message that was stored before all messages in
+   * flight, and the highest sequence.
    */
   readonly sequences = new Map<string, {before?: Integer; highest: Integer}>()
   private readonly messages = new Map<number, PendingMessage<T>>()
@@ -107,13 +110,17 @@ export class InFlight<T extends Outgoing> {
     this.remove(message)
     this.lastStored = Math.max(this.lastStored, message.number)
     if (!ack || ack.duplicate) return
+
     const known = this.sequences.get(ack.stream) ?? {highest: ack.seq}
     if (oldest === message.number) known.before = ack.seq
     if (ack.seq > known.highest) known.highest = ack.seq
     this.sequences.set(ack.stream, known)
   }
 
-  hold(message: PendingMessage<T>, why: Pick<PendingMessage<T>, 'error' | 'unknown' | 'isKnown'>): void {
+  hold(
+    message: PendingMessage<T>,
+    why: Pick<PendingMessage<T>, 'error' | 'unknown' | 'isKnown'>,
+  ): void {
     const {error, unknown, isKnown} = why
     if (!message.held) this.held++
     Object.assign(message, {held: true, error, unknown: unknown ?? message.unknown, isKnown})
@@ -125,23 +132,26 @@ export class InFlight<T extends Outgoing> {
   }
 
   /**
-   * Returns overdue messages: none until the oldest message has been the oldest for `timeout` milliseconds. Then, if a
-   * later message was stored, all messages before that one; otherwise all that were sent at least `timeout`
-   * milliseconds ago. Call it regularly.
+   * Returns overdue messages: none until the oldest message has been the oldest for `timeout`
+   * milliseconds. Then, if a later message was stored, all messages before that one; otherwise all
+   * that were sent at least `timeout` milliseconds ago. Call it regularly.
    */
   *late(timeout: number): Generator<PendingMessage<T>> {
     const {lastStored} = this
     const now = performance.now()
     let first = true
     let stalled = false
+
     for (const message of this.messages.values()) {
       if (message.held) continue
+
       if (first) {
         if (message.number !== this.head) this.headSince = now
         this.head = message.number
         if (now - Math.max(message.sent, this.headSince) < timeout) return
         stalled = message.number > lastStored
       }
+
       first = false
       if (stalled ? now - message.sent < timeout : message.number > lastStored) return
       yield message
@@ -175,6 +185,7 @@ export class PublishCondition {
         if (this.failure) reject(this.failure)
         else resolve(isDone)
       }
+
       this.checks.add(check)
       check()
     })

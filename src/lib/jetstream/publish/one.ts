@@ -23,26 +23,36 @@ const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
 
 /**
- * Stores one message. The request is repeated while the stream is unavailable, but not if there was no response, which
- * could store the message twice.
+ * Stores one message. The request is repeated while the stream is unavailable, but not if there was
+ * no response, which could store the message twice.
  *
  * @param statusCommand for the hint of an UnknownOutcomeError: shows whether the message is stored
- * @throws ApiError if the stream refuses it; UnknownOutcomeError without an acknowledgement; CliError if it was not
- *   stored
+ * @throws ApiError if the stream refuses it; UnknownOutcomeError without an acknowledgement;
+ *   CliError if it was not stored
  */
-export async function publishOne(api: JetStreamApi, message: Outgoing, statusCommand?: string): Promise<PubAck> {
+export async function publishOne(
+  api: JetStreamApi,
+  message: Outgoing,
+  statusCommand?: string,
+): Promise<PubAck> {
   const headers = encodedHeaders(createHeaderBlock(message, api.connection.info!.max_payload))
   const hint = statusCommand && `check what is stored: ${statusCommand}`
   const end = performance.now() + api.timeout
+
   for (let pause = MIN_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
     const outcome = await requestAck(api, message, headers, hint)
     if (outcome.kind === 'stored') return outcome.ack
     if (outcome.kind === 'refused') throw outcome.error
-    if (outcome.kind !== 'unavailable')
+    if (outcome.kind !== 'unavailable') {
       throw new UnknownOutcomeError('the message waits for another one', ExitCode.Timeout, hint)
+    }
+
     const stream = await findStreamBySubject(api, message.subject, false)
     if (stream instanceof CliError) throw stream
-    if (performance.now() + pause > end) throw outcome.error ?? createNoStreamError(message.subject, true)
+    if (performance.now() + pause > end) {
+      throw outcome.error ?? createNoStreamError(message.subject, true)
+    }
+
     await delay(pause)
   }
 }
@@ -55,22 +65,41 @@ async function requestAck(
 ): Promise<PublishOutcome> {
   const {connection, timeout} = api
   let stopWatching = () => {}
+
   // nats.js keeps waiting for the response after the connection is lost.
   const lost = new Promise<never>((_, reject) => {
     const fail = () =>
-      reject(new UnknownOutcomeError('the connection broke before the acknowledgement', ExitCode.Unreachable, hint))
+      reject(
+        new UnknownOutcomeError(
+          'the connection broke before the acknowledgement',
+          ExitCode.Unreachable,
+          hint,
+        ),
+      )
     stopWatching = watchLife(connection, {lost: fail, closed: fail})
   })
+
   try {
-    const reply = await Promise.race([connection.request(message.subject, message.data, {headers, timeout}), lost])
-    return readOutcome({body: Buffer.from(reply.data), headers: Buffer.from(headerBlock(reply) ?? '')})
+    const reply = await Promise.race([
+      connection.request(message.subject, message.data, {headers, timeout}),
+      lost,
+    ])
+    return readOutcome({
+      body: Buffer.from(reply.data),
+      headers: Buffer.from(headerBlock(reply) ?? ''),
+    })
   } catch (error) {
     const cause = ((error as Error).cause ?? error) as Error
     if (isRefusal(cause)) throw notPermitted(cause)
     if (cause.name === 'NoResponders') return {kind: 'unavailable'}
     if (cause.name !== 'TimeoutError') throw error
+
     checkLiveness(connection)
-    throw new UnknownOutcomeError(`no acknowledgement within ${goDuration(timeout)}`, ExitCode.Timeout, hint)
+    throw new UnknownOutcomeError(
+      `no acknowledgement within ${goDuration(timeout)}`,
+      ExitCode.Timeout,
+      hint,
+    )
   } finally {
     stopWatching()
   }
@@ -81,8 +110,8 @@ const LIMIT = 1000
 const INTERVAL = 10
 
 /**
- * Writes a value that expects a revision. A replicated stream also refuses it while another write to the subject is
- * being replicated, so the write is repeated until the revision changes.
+ * Writes a value that expects a revision. A replicated stream also refuses it while another write
+ * to the subject is being replicated, so the write is repeated until the revision changes.
  *
  * @param current reads the current revision, 0 for none
  */
@@ -95,7 +124,9 @@ export async function compareAndSet<T>(
     try {
       return await write()
     } catch (error) {
-      if (!isWrongSequence(error) || performance.now() > end || (await current()) !== expected) throw error
+      if (!isWrongSequence(error) || performance.now() > end || (await current()) !== expected) {
+        throw error
+      }
     }
   }
 }

@@ -19,9 +19,10 @@ export type PubAck = {
 }
 
 /**
- * The answer to a message. `unavailable`: not stored, but may be stored later, because there were no responders, or the
- * stream has no leader or is overloaded. `pending`: another message with the same id is being stored. `refused`: not
- * stored, and will not be. `accepted`: waits for the rest of its atomic batch.
+ * The answer to a message. `unavailable`: not stored, but may be stored later, because there were
+ * no responders, or the stream has no leader or is overloaded. `pending`: another message with the
+ * same id is being stored. `refused`: not stored, and will not be. `accepted`: waits for the rest
+ * of its atomic batch.
  */
 export type PublishOutcome =
   | {kind: 'stored'; ack: PubAck}
@@ -39,13 +40,16 @@ export function readOutcome({body, headers}: Pick<Frame, 'body' | 'headers'>): P
     if (status === '503') return {kind: 'unavailable'}
     return status ? unclear(`it is answered with status ${status}`) : {kind: 'accepted'}
   }
+
   const answer = tryJson(body.toString())
   if (!isObject(answer)) return unclear(NO_STREAM)
+
   if (isObject(answer.error)) {
     const error = new ApiError(answer.error)
     if (error.errCode === IN_PROCESS) return {kind: 'pending'}
     return {kind: isTemporary(error) ? 'unavailable' : 'refused', error}
   }
+
   if (typeof answer.stream !== 'string' || !isInteger(answer.seq)) return unclear(NO_STREAM)
   if (answer.duplicate === true && answer.seq === 0) return {kind: 'pending'}
   return {kind: 'stored', ack: answer as PubAck}
@@ -67,9 +71,11 @@ export class UnknownOutcomeError extends CliError {
   }
 }
 
-const ID_HINT = 'messages with their own id (-H "Nats-Msg-Id:{{ID}}") are sent again, and stored once'
+const ID_HINT =
+  'messages with their own id (-H "Nats-Msg-Id:{{ID}}") are sent again, and stored once'
 
-export const SUPERSEDED_HINT = 'the stream changed its leader; --keep-going sends such messages again, out of order'
+export const SUPERSEDED_HINT =
+  'the stream changed its leader; --keep-going sends such messages again, out of order'
 
 /** The message was not stored, but later ones were: sending it again would change the order. */
 export class SupersededError extends CliError {
@@ -109,7 +115,8 @@ const MAX_WAIT_MS = 1000
 /**
  * Finds the stream that stores a subject, after a message was not acknowledged.
  *
- * @param exists whether there probably is one, so that a failed search does not mean that there is none
+ * @param exists whether there probably is one, so that a failed search does not mean that there is
+ *   none
  * @returns an error if there is none; undefined if it is unknown
  */
 export async function findStreamBySubject(api: JetStreamApi, subject: string, exists: boolean) {
@@ -119,8 +126,11 @@ export async function findStreamBySubject(api: JetStreamApi, subject: string, ex
       {subject},
       Math.min(api.timeout, MAX_WAIT_MS),
     )
+
     const config = streams?.[0]?.config
-    return config ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6} : createNoStreamError(subject, false)
+    return config
+      ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6}
+      : createNoStreamError(subject, false)
   } catch (error) {
     const {exitCode} = error as CliError
     // A server that has just restarted may not reach the others yet.
@@ -141,7 +151,11 @@ export type StreamLookup = {
   refresh(): void
 }
 
-/** Remembers which stream stores which subject. @param only the stream of all subjects, if that is known */
+/**
+ * Remembers which stream stores which subject.
+ *
+ * @param only the stream of all subjects, if that is known
+ */
 export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLookup {
   const known = new Map<string, SubjectStream | CliError | undefined>()
   const get = (subject: string) => only ?? known.get(subject)
@@ -154,7 +168,9 @@ export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLoo
       return stream
     },
     refresh() {
-      for (const [subject, stream] of known) if (!(stream instanceof CliError)) known.delete(subject)
+      for (const [subject, stream] of known) {
+        if (!(stream instanceof CliError)) known.delete(subject)
+      }
     },
   }
 }

@@ -3,8 +3,19 @@ import {type Integer, plus} from '../../base/integers.ts'
 import type {Outgoing} from '../../message/outgoing.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api.ts'
 import {getMessage, toMessage} from '../read/get.ts'
-import {getMessageId, type InFlight, type PendingMessage, type PublishCondition} from './in-flight.ts'
-import {type PubAck, type StreamLookup, SUPERSEDED_HINT, SupersededError, UnknownOutcomeError} from './outcome.ts'
+import {
+  getMessageId,
+  type InFlight,
+  type PendingMessage,
+  type PublishCondition,
+} from './in-flight.ts'
+import {
+  type PubAck,
+  type StreamLookup,
+  SUPERSEDED_HINT,
+  SupersededError,
+  UnknownOutcomeError,
+} from './outcome.ts'
 
 const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
@@ -27,11 +38,23 @@ type RecoveryOptions<T extends Outgoing> = {
 }
 
 /**
- * Sends held messages again if that can neither store a message twice nor change the order, and refuses the others. It
- * runs when all messages in flight are held.
+ * Sends held messages again if that can neither store a message twice nor change the order, and
+ * refuses the others. It runs when all messages in flight are held.
  */
 export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) {
-  const {api, inFlight, streams, condition, retry, outOfOrder, isConnected, publish, stored, refuse} = options
+  const {
+    api,
+    inFlight,
+    streams,
+    condition,
+    retry,
+    outOfOrder,
+    isConnected,
+    publish,
+    stored,
+    refuse,
+  } = options
+
   let isRunning = false
   let end = 0
 
@@ -39,6 +62,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     isRunning = true
     streams.refresh()
     extendTime()
+
     try {
       await resend()
     } finally {
@@ -59,16 +83,19 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       await refuseSome()
       const [oldest] = inFlight
       if (!oldest) return
+
       if ((await resendOne(oldest)) && (await isAnswered(oldest))) {
         extendTime()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
-        // Send the messages one by one: if a new leader loses acknowledgements again, no later message is stored before
-        // them.
+
+        // Send the messages one by one: if a new leader loses acknowledgements again, no later
+        // message is stored before them.
         if (next?.unknown && !outOfOrder) continue
         for (const message of inFlight) if (!(await resendOne(message))) break
         return
       }
+
       await condition.until(() => false, pause)
     }
   }
@@ -76,16 +103,23 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   const isInTime = () => isConnected() && performance.now() < end
 
   /**
-   * Whether sending a message again would store it after a later one. If the stream has another message with its id, it
-   * is not stored again.
+   * Whether sending a message again would store it after a later one. If the stream has another
+   * message with its id, it is not stored again.
    */
-  const wasOvertaken = ({number, isKnown}: PendingMessage<T>) => number < inFlight.lastStored && !outOfOrder && !isKnown
+  const wasOvertaken = ({number, isKnown}: PendingMessage<T>) =>
+    number < inFlight.lastStored && !outOfOrder && !isKnown
 
-  /** Looks in the streams for superseded messages: a new leader does not acknowledge what the old one stored. */
+  /**
+   * Looks in the streams for superseded messages: a new leader does not acknowledge what the old
+   * one stored.
+   */
   async function findStored(): Promise<void> {
     for (const [stream, {before: after, highest: before}] of inFlight.sequences) {
-      const missing = [...inFlight].filter((message) => message.unknown && message.id && wasOvertaken(message))
+      const missing = [...inFlight].filter(
+        (message) => message.unknown && message.id && wasOvertaken(message),
+      )
       if (missing.length === 0 || after === undefined) continue
+
       const ids = new Set(missing.map(({id}) => id!))
       const found = await findIds(api, stream, {after, before}, ids, isInTime)
       for (const message of missing) {
@@ -102,43 +136,70 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       const {unknown, id, error} = message
       const isSuperseded = wasOvertaken(message)
       if (inTime && retry() && !isSuperseded && (!unknown || id)) continue
+
       if (unknown) {
         const why = `${unknown.why}, and later messages are stored already`
-        refuse(message, isSuperseded && id ? new UnknownOutcomeError(why, unknown.exitCode, SUPERSEDED_HINT) : unknown)
+        refuse(
+          message,
+          isSuperseded && id
+            ? new UnknownOutcomeError(why, unknown.exitCode, SUPERSEDED_HINT)
+            : unknown,
+        )
       } else {
-        const stream = inTime ? await streams.find(message.item.subject, inFlight.lastStored > 0) : undefined
-        refuse(message, isSuperseded && !(stream instanceof CliError) ? new SupersededError(error) : undefined)
+        const stream = inTime
+          ? await streams.find(message.item.subject, inFlight.lastStored > 0)
+          : undefined
+        refuse(
+          message,
+          isSuperseded && !(stream instanceof CliError) ? new SupersededError(error) : undefined,
+        )
       }
     }
   }
 
-  /** Waits until a message that was sent again, alone, is answered or held. Returns whether it was answered. */
+  /**
+   * Waits until a message that was sent again, alone, is answered or held. Returns whether it was
+   * answered.
+   */
   async function isAnswered(message: PendingMessage<T>): Promise<boolean> {
     await condition.until(() => message.held || !inFlight.has(message))
     return !message.held
   }
 
-  /** Sends a message again, or refuses it if that could store it twice. Returns false if neither is possible yet. */
+  /**
+   * Sends a message again, or refuses it if that could store it twice. Returns false if neither is
+   * possible yet.
+   */
   async function resendOne(message: PendingMessage<T>): Promise<boolean> {
     const stream = await streams.find(message.item.subject, inFlight.lastStored > 0)
     // A message that is published without a connection is lost.
     if (!isConnected() || (message.unknown && !stream && !message.isKnown)) return false
+
     const age = performance.now() - message.firstSent
     const isForgotten =
-      message.unknown && stream && 'duplicateWindow' in stream && age + api.timeout > stream.duplicateWindow
-    if (stream instanceof CliError || isForgotten) refuse(message)
-    else {
+      message.unknown &&
+      stream &&
+      'duplicateWindow' in stream &&
+      age + api.timeout > stream.duplicateWindow
+
+    if (stream instanceof CliError || isForgotten) {
+      refuse(message)
+    } else {
       message.isBehind = message.number < inFlight.lastStored
       inFlight.release(message)
       publish(message)
     }
+
     return true
   }
 
   return {run, extendTime, isRunning: () => isRunning}
 }
 
-/** Finds messages by id between two sequences of a stream, while `goOn` returns true and this user may read it. */
+/**
+ * Finds messages by id between two sequences of a stream, while `goOn` returns true and this user
+ * may read it.
+ */
 async function findIds(
   api: JetStreamApi,
   stream: string,
@@ -147,11 +208,20 @@ async function findIds(
   goOn: () => boolean,
 ): Promise<Map<string, PubAck>> {
   const found = new Map<string, PubAck>()
-  for (let next = plus(after, 1); next < before && found.size < ids.size && goOn(); next = plus(next, FETCH_COUNT)) {
+  for (
+    let next = plus(after, 1);
+    next < before && found.size < ids.size && goOn();
+    next = plus(next, FETCH_COUNT)
+  ) {
     const first = next
-    const sequences = Array.from({length: FETCH_COUNT}, (_, i) => plus(first, i)).filter((seq) => seq < before)
-    const messages = await Promise.all(sequences.map((seq) => getMessage(api, stream, {seq}))).catch(() => undefined)
+    const sequences = Array.from({length: FETCH_COUNT}, (_, i) => plus(first, i)).filter(
+      (seq) => seq < before,
+    )
+    const messages = await Promise.all(
+      sequences.map((seq) => getMessage(api, stream, {seq})),
+    ).catch(() => undefined)
     if (!messages) break
+
     for (const message of messages) {
       const id = message && getMessageId(toMessage(message))
       if (id && ids.has(id)) found.set(id, {stream, seq: message.seq})

@@ -25,7 +25,10 @@ import {createRecovery} from './recovery.ts'
 const TICK_MS = 50
 
 type StreamPublisherOptions<T> = {
-  /** Called for every stored message. There is no acknowledgement while the message waits for the rest of its batch. */
+  /**
+   * Called for every stored message. There is no acknowledgement while the message waits for the
+   * rest of its batch.
+   */
   onStored(item: T, ack: PubAck | undefined): void
   /** Called for every message that is not stored, or may not be (UnknownOutcomeError). */
   onRefused(item: T, error: CliError): void
@@ -42,14 +45,17 @@ type StreamPublisherOptions<T> = {
 }
 
 /**
- * Publishes to streams with many messages in flight. Answers arrive on numbered subjects of one subscription.
+ * Publishes to streams with many messages in flight. Answers arrive on numbered subjects of one
+ * subscription.
  *
- * - Order: messages leave in the order of `send`. Without `outOfOrder` none is sent again once a later one is stored.
- * - Retries: a message that was not stored (no leader) is sent again. One without an answer is sent again only if it
- *   has a message id that the stream still remembers, which rules out a duplicate.
- * - Time: a message is overdue after the API's timeout. It is then sent again for the same time, or at least for the
- *   duration of an election if the stream had a leader before. A server that does not respond gets a PING long before,
- *   and is disconnected (wire/liveness.ts) when messages become overdue.
+ * - Order: messages leave in the order of `send`. Without `outOfOrder` none is sent again once a
+ *   later one is stored.
+ * - Retries: a message that was not stored (no leader) is sent again. One without an answer is sent
+ *   again only if it has a message id that the stream still remembers, which rules out a duplicate.
+ * - Time: a message is overdue after the API's timeout. It is then sent again for the same time, or
+ *   at least for the duration of an election if the stream had a leader before. A server that does
+ *   not respond gets a PING long before, and is disconnected (wire/liveness.ts) when messages
+ *   become overdue.
  */
 export class StreamPublisher<T extends Outgoing = Outgoing> {
   /** How many messages are stored after others that were sent later. */
@@ -78,6 +84,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.api = api
     this.options = options
     this.streams = streamLookup(api, options.stream)
+
     const {retry = () => true, outOfOrder = false} = options
     this.recovery = createRecovery({
       api,
@@ -92,11 +99,13 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       refuse: (message, why) => this.refuse(message, why),
     })
     this.inbox = `${inboxPrefix(connection)}.${nuid.next()}.`
+
     const subscription = tapSubscription(connection, `${this.inbox}*`, {
       message: (frame) => this.answered(numberOf(frame, this.inbox.length), frame),
       chunk: () => this.wake(),
       error: (thrown) => (isRefusal(thrown) ? this.denied(thrown) : this.condition.fail(thrown)),
     })
+
     const timer = setInterval(() => this.tick(), TICK_MS)
     this.cleanups.push(
       watchLife(connection, {
@@ -111,7 +120,13 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   /** Whether `send` has to wait for `ready`. */
   get full(): boolean {
-    return this.inFlight.full || this.inFlight.held > 0 || this.recovery.isRunning() || !this.connected || this.pinging
+    return (
+      this.inFlight.full ||
+      this.inFlight.held > 0 ||
+      this.recovery.isRunning() ||
+      !this.connected ||
+      this.pinging
+    )
   }
 
   /** How many messages have no answer yet. */
@@ -125,13 +140,18 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       this.options.onRefused(item, this.inboxDenied)
       return
     }
+
     let message: PendingMessage<T>
     try {
-      message = this.inFlight.add(item, createHeaderBlock(item, this.api.connection.info!.max_payload))
+      message = this.inFlight.add(
+        item,
+        createHeaderBlock(item, this.api.connection.info!.max_payload),
+      )
     } catch (error) {
       this.options.onRefused(item, error as CliError)
       return
     }
+
     this.publish(message)
   }
 
@@ -144,16 +164,22 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {signal} = this.options
     const {timeout} = this.api
     const isAborted = () => signal?.aborted === true
+
     do {
-      if (!(await this.condition.until(() => this.connected || isAborted(), timeout)))
-        throw new CliError(`no connection to a server for ${goDuration(timeout)}`, {exitCode: ExitCode.Unreachable})
-      await this.condition.until(() => (this.inFlight.roomy && !this.full) || isAborted() || !this.connected)
+      if (!(await this.condition.until(() => this.connected || isAborted(), timeout))) {
+        throw new CliError(`no connection to a server for ${goDuration(timeout)}`, {
+          exitCode: ExitCode.Unreachable,
+        })
+      }
+      await this.condition.until(
+        () => (this.inFlight.roomy && !this.full) || isAborted() || !this.connected,
+      )
     } while (!this.connected && !isAborted())
   }
 
   /**
-   * Waits until every message is answered, the signal is aborted, or `limit` milliseconds have passed. With a limit the
-   * signal is ignored.
+   * Waits until every message is answered, the signal is aborted, or `limit` milliseconds have
+   * passed. With a limit the signal is ignored.
    *
    * @returns whether every message is answered
    */
@@ -172,8 +198,12 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   private publish({number, item, block}: PendingMessage<T>): void {
     const {connection} = this.api
-    connection.publish(item.subject, item.data, {headers: encodedHeaders(block), reply: this.inbox + number})
+    connection.publish(item.subject, item.data, {
+      headers: encodedHeaders(block),
+      reply: this.inbox + number,
+    })
     if (this.flushing) return
+
     this.flushing = true
     // The server reports permission violations before it answers this PING.
     queueMicrotask(() => {
@@ -187,12 +217,16 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {inFlight, options} = this
     const message = inFlight.get(number)
     if (!message) return
+
     const outcome = readOutcome(frame)
     if (outcome.kind === 'unavailable') {
       if (this.streams.get(message.item.subject) instanceof CliError) this.refuse(message)
       else inFlight.hold(message, {error: outcome.error})
     } else if (outcome.kind === 'pending') {
-      const unknown = new UnknownOutcomeError('a message with its id is in process', ExitCode.Timeout)
+      const unknown = new UnknownOutcomeError(
+        'a message with its id is in process',
+        ExitCode.Timeout,
+      )
       inFlight.hold(message, {unknown, isKnown: true})
     } else if (outcome.kind === 'refused') {
       inFlight.remove(message)
@@ -213,21 +247,26 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {item, unknown, error} = message
     const stream = this.streams.get(item.subject)
     this.inFlight.remove(message)
-    const notStored = stream instanceof CliError ? stream : (error ?? createNoStreamError(item.subject, true))
+    const notStored =
+      stream instanceof CliError ? stream : (error ?? createNoStreamError(item.subject, true))
     this.options.onRefused(item, why ?? unknown ?? notStored)
   }
 
   private denied(denial: Denial): void {
     const error = notPermitted(denial)
     if (denial.operation === 'subscription') this.inboxDenied = error
-    for (const message of this.inFlight)
+    for (const message of this.inFlight) {
       if (this.inboxDenied || denial.subject === message.item.subject) this.refuse(message, error)
+    }
     this.wake()
   }
 
   private lost(): void {
     this.connected = false
-    const unknown = new UnknownOutcomeError('the connection broke before the acknowledgement', ExitCode.Unreachable)
+    const unknown = new UnknownOutcomeError(
+      'the connection broke before the acknowledgement',
+      ExitCode.Unreachable,
+    )
     for (const message of this.inFlight) if (!message.held) this.inFlight.hold(message, {unknown})
     this.wake()
   }
@@ -242,6 +281,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {inFlight} = this
     const {timeout, connection} = this.api
     const now = performance.now()
+
     if (this.heard || inFlight.size === 0) {
       this.heard = false
       this.quietSince = now
@@ -254,16 +294,21 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       }
       connection.flush().then(end, end)
     }
+
     for (const message of inFlight.late(timeout)) {
-      const unknown = new UnknownOutcomeError(`no acknowledgement within ${goDuration(timeout)}`, ExitCode.Timeout)
+      const unknown = new UnknownOutcomeError(
+        `no acknowledgement within ${goDuration(timeout)}`,
+        ExitCode.Timeout,
+      )
       inFlight.hold(message, {unknown})
     }
+
     this.wake()
   }
 
   /**
-   * To be called after each change: checks the conditions that are waited for, and starts the recovery once all
-   * messages in flight are held.
+   * To be called after each change: checks the conditions that are waited for, and starts the
+   * recovery once all messages in flight are held.
    */
   private wake(): void {
     const {inFlight, recovery} = this
@@ -272,10 +317,12 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     } catch (thrown) {
       this.condition.fail(thrown)
     }
+
     if (!recovery.isRunning() && inFlight.held > 0 && inFlight.held === inFlight.size) {
       const end = () => this.wake()
       recovery.run().then(end, end)
     }
+
     this.condition.wake()
   }
 }

@@ -14,8 +14,8 @@ const MAX_BYTES = 16 * 1024 * 1024
 export type Range = {subjects: string[]; first: Integer; last: Integer}
 
 /**
- * Reads a range in order with concurrent gets, and yields batches that are not empty. The number of requests depends on
- * the number of messages, not on the gaps between them.
+ * Reads a range in order with concurrent gets, and yields batches that are not empty. The number of
+ * requests depends on the number of messages, not on the gaps between them.
  *
  * @param retry runs the requests of a batch, and may repeat them
  */
@@ -25,7 +25,9 @@ export async function* getBatches(
   retry: (work: () => Promise<void>) => Promise<void> = (work) => work(),
 ): AsyncGenerator<Fetched[]> {
   // A get has only one subject.
-  const cursors = (subjects.length > 0 ? subjects : ['>']).map((subject) => new Cursor(getter, subject, first, last))
+  const cursors = (subjects.length > 0 ? subjects : ['>']).map(
+    (subject) => new Cursor(getter, subject, first, last),
+  )
   for (let next = first; next <= last; ) {
     await Promise.all(cursors.map((cursor) => retry(() => cursor.fill())))
     next = cursors.map((cursor) => cursor.next).reduce(least)
@@ -33,7 +35,9 @@ export async function* getBatches(
     // Subjects can overlap.
     const taken = cursors.flatMap((cursor) => cursor.takeBefore(next))
     const unique = new Map(taken.map((message) => [message.delivered.sequence, message]))
-    const batch = [...unique.values()].sort((a, b) => compareIntegers(a.delivered.sequence, b.delivered.sequence))
+    const batch = [...unique.values()].sort((a, b) =>
+      compareIntegers(a.delivered.sequence, b.delivered.sequence),
+    )
     if (batch.length > 0) yield batch
   }
 }
@@ -42,8 +46,9 @@ export async function* getBatches(
 type Section = {messages: Fetched[]; next: Integer; isComplete: boolean}
 
 /**
- * Reads the messages of one subject. A get returns the next message from a sequence on, so each request depends on the
- * response before it. To send several at a time, the sequences ahead are divided into sections.
+ * Reads the messages of one subject. A get returns the next message from a sequence on, so each
+ * request depends on the response before it. To send several at a time, the sequences ahead are
+ * divided into sections.
  */
 class Cursor {
   /** The first sequence that was not read. */
@@ -72,12 +77,18 @@ class Cursor {
   async fill(): Promise<void> {
     const {next: first, last, concurrency, length} = this
     if (this.messages.length > 0 || first > last) return
+
     // If this attempt fails, the next one asks for less.
     this.concurrency = 1
 
     const cost = {requests: 0, bytes: 0}
-    const starts = Array.from({length: concurrency}, (_, i) => plus(first, i * length)).filter((start) => start <= last)
-    const sections = await Promise.all(starts.map((start) => this.readSection(start, plus(start, length), cost)))
+    const starts = Array.from({length: concurrency}, (_, i) => plus(first, i * length)).filter(
+      (start) => start <= last,
+    )
+    const sections = await Promise.all(
+      starts.map((start) => this.readSection(start, plus(start, length), cost)),
+    )
+
     for (const {messages, next, isComplete} of sections) {
       this.messages.push(...messages)
       this.next = next
@@ -86,8 +97,10 @@ class Cursor {
 
     const found = this.messages.length
     if (found === 0) return
+
     const distance = Number(minus(this.next, first)) / found
     this.length = Math.min(Math.ceil(SECTION_MESSAGES * distance), 2 ** 32)
+
     // Requests are wasted where the distances between messages vary a lot.
     const wanted = cost.requests > 2 * found ? concurrency / 2 : concurrency * 4
     const fitting = MAX_BYTES / (SECTION_MESSAGES * (cost.bytes / cost.requests))
@@ -95,21 +108,30 @@ class Cursor {
   }
 
   /** Reads the messages from `start` on and before `end`. */
-  private async readSection(start: Integer, end: Integer, cost: {requests: number; bytes: number}): Promise<Section> {
+  private async readSection(
+    start: Integer,
+    end: Integer,
+    cost: {requests: number; bytes: number},
+  ): Promise<Section> {
     const messages: Fetched[] = []
     let next = start
     while (next < end && next <= this.last) {
-      if (messages.length === MAX_SECTION_MESSAGES || cost.bytes > MAX_BYTES) return {messages, next, isComplete: false}
+      if (messages.length === MAX_SECTION_MESSAGES || cost.bytes > MAX_BYTES) {
+        return {messages, next, isComplete: false}
+      }
       const message = await this.getter.get({seq: next, next_by_subj: this.subject})
       cost.requests++
       cost.bytes += message?.frame.chunk.length ?? 0
       if (!message) return {messages, next: plus(this.last, 1), isComplete: true}
 
       const {sequence} = message.delivered
-      if (sequence >= end || sequence > this.last) return {messages, next: sequence, isComplete: true}
+      if (sequence >= end || sequence > this.last) {
+        return {messages, next: sequence, isComplete: true}
+      }
       messages.push(message)
       next = plus(sequence, 1)
     }
+
     return {messages, next, isComplete: true}
   }
 }

@@ -10,19 +10,29 @@ const ORIGIN = '\r\nNats-Stream: '
 const END = Buffer.from('\r\n\r\n')
 const NOTHING = Buffer.alloc(0)
 
-/** A response to a direct get (ADR-31). `previous` is the sequence of the message before it in the same batch. */
+/**
+ * A response to a direct get (ADR-31). `previous` is the sequence of the message before it in the
+ * same batch.
+ */
 export type DirectMessage = {frame: Frame; delivered: Delivered; previous: Integer}
 
-/** Reads a response, in which the server adds headers to those of the message. Undefined if it is not a message. */
-export function readDirectMessage(answer: Pick<Frame, 'headers' | 'body'>): DirectMessage | undefined {
+/**
+ * Reads a response, in which the server adds headers to those of the message. Undefined if it is
+ * not a message.
+ */
+export function readDirectMessage(
+  answer: Pick<Frame, 'headers' | 'body'>,
+): DirectMessage | undefined {
   const {headers} = answer
   const cut = headers.lastIndexOf(ORIGIN)
   if (cut < 0) return undefined
+
   const fields = new Map<string, string>()
   for (const line of headers.toString('utf8', cut + 2).split('\r\n')) {
     const colon = line.indexOf(': ')
     if (colon > 0) fields.set(line.slice(0, colon), line.slice(colon + 2))
   }
+
   const field = (name: string) => fields.get(`Nats-${name}`) ?? ''
   const own = cut > 'NATS/1.0'.length ? Buffer.concat([headers.subarray(0, cut), END]) : NOTHING
   return {
@@ -37,17 +47,21 @@ export function readDirectMessage(answer: Pick<Frame, 'headers' | 'body'>): Dire
 }
 
 /**
- * Gets a message from any replica of a stream (ADR-31), which may be behind the leader. Undefined if there is none.
+ * Gets a message from any replica of a stream (ADR-31), which may be behind the leader. Undefined
+ * if there is none.
  *
  * @throws CliError (7) if there is no such stream, or it does not allow direct gets
  */
 export async function getDirect(api: JetStreamApi, stream: string, query: MessageQuery) {
   const subject = `DIRECT.GET.${stream}`
   // With the subject of the message in that of the request, the server can check permissions.
-  const answer = await ('last_by_subj' in query ? api.ask(`${subject}.${query.last_by_subj}`) : api.ask(subject, query))
+  const answer = await ('last_by_subj' in query
+    ? api.ask(`${subject}.${query.last_by_subj}`)
+    : api.ask(subject, query))
   const headers = Buffer.from(headerBlock(answer) ?? [])
   const message = readDirectMessage({headers, body: Buffer.from(answer.data)})
   if (message) return message
+
   const {code = 0, description = 'it makes no sense'} = answer.headers ?? {}
   if (code === 404) return undefined
   throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
@@ -64,7 +78,13 @@ export function createFrame(subject: string, headers: Buffer, body: Buffer): Fra
 }
 
 /** Converts a stored message to the format of a received one. */
-export const toReceived = ({subject, hdrs = '', data = '', seq, time}: StoredMessage): [Frame, Delivered] => [
+export const toReceived = ({
+  subject,
+  hdrs = '',
+  data = '',
+  seq,
+  time,
+}: StoredMessage): [Frame, Delivered] => [
   createFrame(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
   {sequence: seq, time: parseTime(time), pending: 0},
 ]

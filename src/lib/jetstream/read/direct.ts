@@ -28,12 +28,18 @@ const SILENCE_MS = 2000
 type Outcome = 'more' | 'all' | {lost: string}
 
 /**
- * Like `readSlice`, but uses batched direct gets (ADR-31) from any replica instead of a consumer, for at most one
- * subject. Each batch starts after the last message, so there are no gaps or duplicates.
+ * Like `readSlice`, but uses batched direct gets (ADR-31) from any replica instead of a consumer,
+ * for at most one subject. Each batch starts after the last message, so there are no gaps or
+ * duplicates.
  *
  * @throws also CliError if the stream does not allow direct gets
  */
-export async function readDirect(api: JetStreamApi, given: Slice, receiver: Receiver, {warn, interrupt}: ReadContext) {
+export async function readDirect(
+  api: JetStreamApi,
+  given: Slice,
+  receiver: Receiver,
+  {warn, interrupt}: ReadContext,
+) {
   const {connection} = api
   const {stream, subjects, end} = given
   const slice = {...given, start: await resolveStart(api, stream, subjects, given.start)}
@@ -42,15 +48,19 @@ export async function readDirect(api: JetStreamApi, given: Slice, receiver: Rece
   const {failed, fail} = failure()
   let over = false
   let requests = 0
+
   /** Sequence of the last message. */
   let position: Integer = 0
   /** Sequence of the last message of this batch. */
   let previous: Integer = 0
   let lastResponse = 0
   let isRetrying = false
+
   /** Responses to the current request. */
   let responses = 0
-  /** Whether a request gets only one response, as through an import with response type singleton. */
+  /**
+   * Whether a request gets only one response, as through an import with response type singleton.
+   */
   let single = false
   let endBatch: (outcome: Outcome) => void = () => {}
 
@@ -60,32 +70,40 @@ export async function readDirect(api: JetStreamApi, given: Slice, receiver: Rece
     lastResponse = performance.now()
     const isSingle = single && !('lastPerSubject' in slice.start)
     const size = isSingle ? {} : {batch: BATCH, max_bytes: BYTES + connection.info!.max_payload}
+
     return new Promise<Outcome>((resolve) => {
       endBatch = resolve
-      connection.publish(subject, toJson({...queryAfter(position, slice), ...size}), {reply: `${inbox}.${++requests}`})
+      connection.publish(subject, toJson({...queryAfter(position, slice), ...size}), {
+        reply: `${inbox}.${++requests}`,
+      })
     })
   }
 
   const message = (frame: Frame) => {
     // Ignore messages for an earlier request, because they were requested again.
     if (over || frame.subject !== `${inbox}.${requests}`) return
+
     lastResponse = performance.now()
     responses++
     const answer = readDirectMessage(frame)
     if (!answer) return endBatch(outcomeOf(frame, stream))
+
     if (answer.previous !== previous) {
       // The rest of this batch is ignored.
       requests++
       return endBatch({lost: 'messages were lost on the way'})
     }
+
     const {delivered} = answer
     previous = delivered.sequence
     isRetrying = false
     over = isBehind(slice, delivered)
+
     if (!over) {
       position = delivered.sequence
       over = receiver.message(answer.frame, delivered) === true
     }
+
     if (over) endBatch('all')
     else if (single) endBatch('more')
   }
@@ -101,20 +119,30 @@ export async function readDirect(api: JetStreamApi, given: Slice, receiver: Rece
   const isEnd = async () => {
     if (end === undefined) return false
     if (end === 'pending' || position >= end) return true
-    return retryRead(api, slice, position, () => reachedEnd(api, slice, position)).catch((error) => {
-      if (!isDenied(error)) throw error
-      warn(`${error.message}: the end is where the server that answers has no more`)
-      return true
-    })
+    return retryRead(api, slice, position, () => reachedEnd(api, slice, position)).catch(
+      (error) => {
+        if (!isDenied(error)) throw error
+        warn(`${error.message}: the end is where the server that answers has no more`)
+        return true
+      },
+    )
   }
 
-  /** Returns when the next request may be sent. @throws CliError if the stream does not allow direct gets */
+  /**
+   * Returns when the next request may be sent.
+   *
+   * @throws CliError if the stream does not allow direct gets
+   */
   const recover = async (reason: string) => {
-    const info = await retryRead(api, slice, position, () => ifPermitted(api.request(`STREAM.INFO.${stream}`)))
-    if (isObject(info?.config) && !info.config.allow_direct)
+    const info = await retryRead(api, slice, position, () =>
+      ifPermitted(api.request(`STREAM.INFO.${stream}`)),
+    )
+    if (isObject(info?.config) && !info.config.allow_direct) {
       throw new CliError(`stream ${stream} does not allow direct gets`, {
         hint: `leave out --direct, or allow them: nats stream edit ${stream} --allow-direct`,
       })
+    }
+
     if (!isRetrying) warn(`Reading goes on after sequence ${position}: ${reason}`)
     isRetrying = true
     await delay(RETRY_MS)
@@ -125,8 +153,10 @@ export async function readDirect(api: JetStreamApi, given: Slice, receiver: Rece
       const outcome = await readBatch()
       await receiver.busy
       if (over) return
-      if (typeof outcome === 'object') await recover(outcome.lost)
-      else if (outcome === 'all') {
+
+      if (typeof outcome === 'object') {
+        await recover(outcome.lost)
+      } else if (outcome === 'all') {
         if (await isEnd()) return
         await delay(POLL_MS)
       }
@@ -161,14 +191,23 @@ function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
   return {seq: 'sequence' in start ? start.sequence : 1, ...filter}
 }
 
-/** Reads the status at the end of a batch. @throws CliError if the stream refuses the request */
+/**
+ * Reads the status at the end of a batch.
+ *
+ * @throws CliError if the stream refuses the request
+ */
 function outcomeOf(frame: Frame, stream: string): Outcome {
   const {code = 0, description = 'it makes no sense'} = readStatus(frame) ?? {}
-  const pending = Number(/^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0)
+  const pending = Number(
+    /^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0,
+  )
   if (code === 204) return pending > 0 ? 'more' : 'all'
   if (code === 404) return 'all'
   if (code === 503) return {lost: 'the stream is out of reach'}
-  if (code !== 413) throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
+  if (code !== 413) {
+    throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
+  }
+
   throw new CliError(`stream ${stream} has too many subjects for --direct: ${description}`, {
     hint: 'leave out --direct',
   })

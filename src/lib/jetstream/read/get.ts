@@ -6,9 +6,18 @@ import {ApiError, type JetStreamApi} from '../api.ts'
 const NO_MESSAGE = 10037
 
 /** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
-export type StoredMessage = {subject: string; seq: Integer; hdrs?: string; data?: string; time: string}
+export type StoredMessage = {
+  subject: string
+  seq: Integer
+  hdrs?: string
+  data?: string
+  time: string
+}
 
-/** A message by its sequence, the next one on a subject from a sequence on, or the last one on a subject. */
+/**
+ * A message by its sequence, the next one on a subject from a sequence on, or the last one on a
+ * subject.
+ */
 export type MessageQuery = {seq: Integer; next_by_subj?: string} | {last_by_subj: string}
 
 /** Gets a message from the leader of a stream; undefined if there is none. */
@@ -23,10 +32,20 @@ export async function getMessage(api: JetStreamApi, stream: string, query: Messa
 }
 
 /** The first message on one of the subjects from a sequence on; without subjects, on any. */
-export async function getNextMessage(api: JetStreamApi, stream: string, subjects: string[], seq: Integer) {
+export async function getNextMessage(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  seq: Integer,
+) {
   const wanted = subjects.length > 0 ? subjects : ['>']
-  const found = await Promise.all(wanted.map((subject) => getMessage(api, stream, {seq, next_by_subj: subject})))
-  return found.reduce((first, one) => (!first || (one && one.seq < first.seq) ? one : first), undefined)
+  const found = await Promise.all(
+    wanted.map((subject) => getMessage(api, stream, {seq, next_by_subj: subject})),
+  )
+  return found.reduce(
+    (first, one) => (!first || (one && one.seq < first.seq) ? one : first),
+    undefined,
+  )
 }
 
 export function toMessage({subject, hdrs, data}: StoredMessage): Message {
@@ -36,7 +55,10 @@ export function toMessage({subject, hdrs, data}: StoredMessage): Message {
 }
 
 /** Replaces the body, and adds the decoded one if there is one. */
-export function withMessage(stored: StoredMessage, {data, decoded}: Message): StoredMessage & {decoded?: unknown} {
+export function withMessage(
+  stored: StoredMessage,
+  {data, decoded}: Message,
+): StoredMessage & {decoded?: unknown} {
   const body = Buffer.from(data).toString('base64')
   return {...stored, data: body, ...(decoded !== undefined && {decoded: parseJson(decoded)})}
 }

@@ -17,7 +17,8 @@ export type Getter = {
 }
 
 /**
- * Finds a way in which this user may get messages: from the leader, or else with direct gets (ADR-31).
+ * Finds a way in which this user may get messages: from the leader, or else with direct gets
+ * (ADR-31).
  *
  * @returns undefined if there is none
  */
@@ -48,10 +49,14 @@ export async function openGetter(api: JetStreamApi, stream: string): Promise<Get
   }
 }
 
-/** Whether a request failed because the user lacks the permission, or another account does not export its subject. */
+/**
+ * Whether a request failed because the user lacks the permission, or another account does not
+ * export its subject.
+ */
 export function isForbidden(api: JetStreamApi, error: unknown): boolean {
   const isImported = api.isForeign && readDomain(api.prefix) === undefined
   return isDenied(error) || (isImported && hasNoResponders(error))
 }
 
-const hasNoResponders = (error: unknown): boolean => (error as CliError).exitCode === ExitCode.NoResponders
+const hasNoResponders = (error: unknown): boolean =>
+  (error as CliError).exitCode === ExitCode.NoResponders

@@ -6,7 +6,10 @@ import {chooseGetter, replaceConsumer} from './method.ts'
 import {createConsumer, removeConsumer} from './ordered.ts'
 import type {SequenceRange} from './start.ts'
 
-/** The sequence of the first of the newest `last` messages on the subjects; without subjects, of all messages. */
+/**
+ * The sequence of the first of the newest `last` messages on the subjects; without subjects, of all
+ * messages.
+ */
 export async function startOfLast(
   api: JetStreamApi,
   stream: string,
@@ -33,25 +36,40 @@ type Source = {stream: string; subjects: string[]}
 const before = ({firstSequence, lastSequence}: SequenceRange, distance: Integer) =>
   greatest(firstSequence, minus(plus(lastSequence, 1), distance))
 
-/** `startOfLast`, using the number of pending messages of consumers that start at different sequences. */
-async function search(api: JetStreamApi, source: Source, last: number, state: SequenceRange): Promise<Integer> {
+/**
+ * `startOfLast`, using the number of pending messages of consumers that start at different
+ * sequences.
+ */
+async function search(
+  api: JetStreamApi,
+  source: Source,
+  last: number,
+  state: SequenceRange,
+): Promise<Integer> {
   const end = plus(state.lastSequence, 1)
   // The difference does not contain messages that are stored during the search.
   const countFrom = async (sequence: Integer) =>
     (await pendingFrom(api, source, sequence)) - (await pendingFrom(api, source, end))
+
   // Goes back in growing steps, and then halves the last one.
   let tooFew = end
   let enough = state.firstSequence
-  for (let distance: Integer = last; before(state, distance) > enough; distance = times(distance, 4)) {
+  for (
+    let distance: Integer = last;
+    before(state, distance) > enough;
+    distance = times(distance, 4)
+  ) {
     const sequence = before(state, distance)
     if ((await countFrom(sequence)) < last) tooFew = sequence
     else enough = sequence
   }
+
   while (minus(tooFew, enough) > 1) {
     const middle = plus(enough, half(minus(tooFew, enough)))
     if ((await countFrom(middle)) < last) tooFew = middle
     else enough = middle
   }
+
   return enough
 }
 
@@ -63,7 +81,12 @@ async function pendingFrom(api: JetStreamApi, source: Source, sequence: Integer)
 }
 
 /** `startOfLast` with gets: reads the messages before the end, in growing steps. */
-async function walkBack(getter: Getter, subjects: string[], count: number, state: SequenceRange): Promise<Integer> {
+async function walkBack(
+  getter: Getter,
+  subjects: string[],
+  count: number,
+  state: SequenceRange,
+): Promise<Integer> {
   let missing = count
   let last = state.lastSequence
   for (let distance: Integer = count; ; distance = times(distance, 2)) {
@@ -72,7 +95,9 @@ async function walkBack(getter: Getter, subjects: string[], count: number, state
     for await (const batch of getBatches(getter, {subjects, first: greatest(1, first), last})) {
       sequences.push(...batch.map(({delivered}) => delivered.sequence))
     }
-    if (sequences.length >= missing || first === state.firstSequence) return sequences.at(-missing) ?? first
+    if (sequences.length >= missing || first === state.firstSequence) {
+      return sequences.at(-missing) ?? first
+    }
 
     missing -= sequences.length
     last = minus(first, 1)

@@ -9,7 +9,10 @@ import {type SequenceRange, streamState} from './start.ts'
 const BUCKET = /^(KV|OBJ)_/
 
 /** The state of a stream; undefined if this user may not ask for it. */
-export async function stateIfPermitted(api: JetStreamApi, stream: string): Promise<SequenceRange | undefined> {
+export async function stateIfPermitted(
+  api: JetStreamApi,
+  stream: string,
+): Promise<SequenceRange | undefined> {
   try {
     return await streamState(api, stream)
   } catch (error) {
@@ -25,12 +28,13 @@ export async function findRetention(api: JetStreamApi, stream: string): Promise<
 }
 
 /**
- * Decides whether a stream is read with gets or with a temporary consumer. Ask this before creating such a consumer.
+ * Decides whether a stream is read with gets or with a temporary consumer. Ask this before creating
+ * such a consumer.
  *
- * An interest stream can have messages that no consumer waits for: those stored before it got this retention policy
- * and, on older servers, dead messages and those outside a changed filter. It deletes them when any consumer receives
- * them, is removed or expires, whatever the start and the filter of that consumer are. Work queues allow no consumer
- * for reading.
+ * An interest stream can have messages that no consumer waits for: those stored before it got this
+ * retention policy and, on older servers, dead messages and those outside a changed filter. It
+ * deletes them when any consumer receives them, is removed or expires, whatever the start and the
+ * filter of that consumer are. Work queues allow no consumer for reading.
  *
  * @returns undefined for a consumer
  * @throws CliError (4) if the user may not get messages, and a consumer would delete dead ones
@@ -42,20 +46,30 @@ export async function chooseGetter(
   warn: (text: string) => void,
 ): Promise<Getter | undefined> {
   if (retention === 'limits') return undefined
+
   const getter = await openGetter(api, stream)
   if (getter) return getter
 
   const denial = `not permitted to publish to "${api.prefix}.STREAM.MSG.GET.${stream}"`
   const isRecent = retention !== 'workqueue' && (await keepsDeadMessages(api))
   if (retention === 'unknown') {
-    if (!isRecent) warn(`WARNING: ${denial}: if ${stream} is an interest stream, reading deletes its dead messages`)
+    if (!isRecent) {
+      warn(
+        `WARNING: ${denial}: if ${stream} is an interest stream, reading deletes its dead messages`,
+      )
+    }
     return undefined
   }
+
   if (isRecent) {
-    warn(`WARNING: ${denial}: reading deletes messages of ${stream} if no consumer has an interest in them`)
+    warn(
+      `WARNING: ${denial}: reading deletes messages of ${stream} if no consumer has an interest in them`,
+    )
     return undefined
   }
-  const reason = retention === 'workqueue' ? 'a work queue allows no' : 'this server deletes dead messages for a'
+
+  const reason =
+    retention === 'workqueue' ? 'a work queue allows no' : 'this server deletes dead messages for a'
   throw new CliError(denial, {
     exitCode: ExitCode.Auth,
     hint: `${reason} temporary consumer: request the permission, or use other credentials (--context, --creds, --user)`,
@@ -68,14 +82,21 @@ export async function chooseGetter(
  * @param error why the consumer failed
  * @throws that error, if it has another cause or the user may not get messages either
  */
-export async function replaceConsumer(api: JetStreamApi, stream: string, error: unknown): Promise<Getter> {
+export async function replaceConsumer(
+  api: JetStreamApi,
+  stream: string,
+  error: unknown,
+): Promise<Getter> {
   const isRefused = allowsNoConsumer(error) || isForbidden(api, error)
   const getter = isRefused ? await openGetter(api, stream) : undefined
   if (!getter) throw error
   return getter
 }
 
-/** Whether interest streams keep the messages that a consumer gave up on when other consumers come and go. */
+/**
+ * Whether interest streams keep the messages that a consumer gave up on when other consumers come
+ * and go.
+ */
 export async function keepsDeadMessages(api: JetStreamApi): Promise<boolean> {
   // Only the series of the servers in another domain or account is known.
   const version = api.isForeign ? '2.11.0' : '2.10.27'

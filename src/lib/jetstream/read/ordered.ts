@@ -18,10 +18,16 @@ import type {Start} from './position.ts'
 /** Heartbeat of idle consumers. */
 export const HEARTBEAT_MS = 1000
 
-/** How messages are delivered: without requests, with requests for many, or with requests for one message each. */
+/**
+ * How messages are delivered: without requests, with requests for many, or with requests for one
+ * message each.
+ */
 export type Mode = 'push' | 'pull' | 'single'
 
-/** Messages of a pull request. The next one is sent after half of them, so that the consumer always has a request. */
+/**
+ * Messages of a pull request. The next one is sent after half of them, so that the consumer always
+ * has a request.
+ */
 const BATCH = 4000
 /** Maximum bytes of a pull request, because its messages may wait in memory for a slow reader. */
 const BYTES = 8 * 1024 * 1024
@@ -29,7 +35,8 @@ const EXPIRES_MS = 30_000
 /** Maximum number of concurrent requests for one message. */
 const SINGLES = 100
 /**
- * An idle consumer gets a request after this many heartbeats, because servers delete it after 5 seconds without one.
+ * An idle consumer gets a request after this many heartbeats, because servers delete it after 5
+ * seconds without one.
  */
 const KEEP_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
@@ -45,15 +52,18 @@ export interface OrderedReader extends Receiver<Delivery> {
 }
 
 /**
- * A consumer whose sequence shows gaps (ADR-17). Flow control (ADR-9) or the size of requests adapts it to a slow
- * reader, without pausing the connection.
+ * A consumer whose sequence shows gaps (ADR-17). Flow control (ADR-9) or the size of requests
+ * adapts it to a slow reader, without pausing the connection.
  */
 export type OrderedConsumer = {
   /** Creates the consumer, which starts delivery. */
   open(): Promise<CreatedConsumer>
   /** Returns false if the consumer may still exist. */
   close(): Promise<boolean>
-  /** To be called once per heartbeat interval. Returns the number of intervals without the expected response. */
+  /**
+   * To be called once per heartbeat interval. Returns the number of intervals without the expected
+   * response.
+   */
   beat(): number
   /** Number of messages after the newest one. */
   pending(): number
@@ -74,18 +84,22 @@ export function orderedConsumer(
   const delivery = new Delivery()
   let created: Promise<CreatedConsumer> | undefined
   let requests: PullRequests | undefined
+
   /** Messages of a pull request. */
   let batch = BATCH
   /** Messages after the newest one. */
   let pending = 0
   let delivered = 0
+
   /** Messages and statuses. */
   let responses = 0
   let hasNews = false
+
   /** Number of heartbeat intervals since the last response. */
   let silent = 0
   /** Number of heartbeats since the last message, while the consumer has more. */
   let stalled = 0
+
   /** Flow control to answer when the reader has caught up. */
   const unanswered: string[] = []
   let isPaused = false
@@ -97,6 +111,7 @@ export function orderedConsumer(
     chunk,
     error: reader.error,
   })
+
   const stopWatching = watchLife(connection, {
     refused: (error) => error.subject === requests?.subject && reader.error(error),
   })
@@ -114,8 +129,10 @@ export function orderedConsumer(
   async function close() {
     if (!isClosed) stopWatching()
     if (connection.isClosed()) return true
+
     if (!isClosed) subscription.unsubscribe()
     isClosed = true
+
     // The last message can arrive before the response to the creation, which may also be lost.
     const late = delay(RELEASE_MS, true, {ref: false})
     const mayExist =
@@ -136,11 +153,15 @@ export function orderedConsumer(
 
   function message(frame: Frame) {
     if (isClosed) return
+
     responses++
     hasNews = true
     silent = 0
     if (!delivery.read(frame)) return readStatusOf(frame)
-    if (delivery.consumerSequence !== delivered + 1) return reader.lost('messages were lost on the way')
+    if (delivery.consumerSequence !== delivered + 1) {
+      return reader.lost('messages were lost on the way')
+    }
+
     delivered++
     stalled = 0
     pending = delivery.pending
@@ -151,14 +172,18 @@ export function orderedConsumer(
   function readStatusOf(frame: Frame): void {
     const status = readStatus(frame)
     if (!status) return
+
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
     if (answerTo) unanswered.push(answerTo)
-    if (newest > delivered) reader.lost('messages were lost on the way')
-    else if (meaning === 'expired' || meaning === 'complete') requests?.ended(status)
-    else if (meaning === 'refused')
+    if (newest > delivered) {
+      reader.lost('messages were lost on the way')
+    } else if (meaning === 'expired' || meaning === 'complete') {
+      requests?.ended(status)
+    } else if (meaning === 'refused') {
       reader.error(new CliError(`stream ${stream} cannot be read: ${description} (${code})`))
-    else if (meaning !== 'alive') reader.lost(description.toLowerCase() || 'the consumer is out of reach')
-    else if (!answerTo) {
+    } else if (meaning !== 'alive') {
+      reader.lost(description.toLowerCase() || 'the consumer is out of reach')
+    } else if (!answerTo) {
       if (pending > 0 && !isPaused) stalled++
       reader.idle()
     }
@@ -166,8 +191,10 @@ export function orderedConsumer(
 
   function chunk(): void {
     if (!hasNews || isClosed) return
+
     hasNews = false
     reader.chunk?.()
+
     const {busy} = reader
     if (busy && !isPaused) {
       isPaused = true
@@ -176,18 +203,23 @@ export function orderedConsumer(
         refill()
       }, reader.error)
     }
+
     refill()
   }
 
   /** Requests more messages, unless the reader is behind. */
   function refill(): void {
     if (isPaused || isClosed) return
+
     for (const subject of unanswered.splice(0)) connection.publish(subject)
     if (!requests) return
+
     const singles = Math.max(1, Math.min(SINGLES, pending)) - requests.expected
-    if (mode === 'single') request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
-    else if (requests.expected <= batch / 2)
+    if (mode === 'single') {
+      request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
+    } else if (requests.expected <= batch / 2) {
       request({batch: batch - requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
+    }
   }
 
   function request(body: PullBody, times = 1): void {
@@ -205,9 +237,18 @@ export function orderedConsumer(
 }
 
 /** What to read with a temporary consumer. */
-type ReadOptions = {stream: string; subjects: string[]; start: Start; headersOnly?: boolean; batch?: number}
+type ReadOptions = {
+  stream: string
+  subjects: string[]
+  start: Start
+  headersOnly?: boolean
+  batch?: number
+}
 
-/** `deliver` is the deliver subject of a push consumer with flow control (ADR-9); it is absent for a pull consumer. */
+/**
+ * `deliver` is the deliver subject of a push consumer with flow control (ADR-9); it is absent for a
+ * pull consumer.
+ */
 type ConsumerOptions = Omit<ReadOptions, 'batch'> & {name?: string; deliver?: string}
 
 type CreatedConsumer = {
@@ -221,11 +262,19 @@ type CreatedConsumer = {
   maxBatch: number
 }
 
-/** Creates a temporary consumer without acknowledgements. That can delete messages: ask `chooseGetter` first. */
-export async function createConsumer(api: JetStreamApi, options: ConsumerOptions): Promise<CreatedConsumer> {
+/**
+ * Creates a temporary consumer without acknowledgements. That can delete messages: ask
+ * `chooseGetter` first.
+ */
+export async function createConsumer(
+  api: JetStreamApi,
+  options: ConsumerOptions,
+): Promise<CreatedConsumer> {
   const {stream, start, headersOnly, deliver, name = nuid.next()} = options
   // The server requires subjects for last_per_subject.
-  const subjects = options.subjects.length === 0 && 'lastPerSubject' in start ? ['>'] : options.subjects
+  const subjects =
+    options.subjects.length === 0 && 'lastPerSubject' in start ? ['>'] : options.subjects
+
   // With the filter in the subject of the request, the server can check permissions.
   const single = subjects.length === 1 ? subjects[0] : undefined
   const config = {
@@ -234,14 +283,17 @@ export async function createConsumer(api: JetStreamApi, options: ConsumerOptions
     ...(single ? {filter_subject: single} : {}),
     ...(subjects.length > 1 ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
-    ...(deliver ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6} : {}),
+    ...(deliver
+      ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
+      : {}),
     ack_policy: 'none',
     mem_storage: true,
-    // Without this, a stream with a limit for pending acknowledgements would apply it to the consumer, and then reject
-    // the consumer because of its ack policy. Replicas and inactive threshold are omitted because the stream can
-    // prescribe or limit them.
+    // Without this, a stream with a limit for pending acknowledgements would apply it to the
+    // consumer, and then reject the consumer because of its ack policy. Replicas and inactive
+    // threshold are omitted because the stream can prescribe or limit them.
     max_ack_pending: -1,
   }
+
   const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
   return {
     name,
@@ -253,20 +305,32 @@ export async function createConsumer(api: JetStreamApi, options: ConsumerOptions
 }
 
 /**
- * Errors that mean that the stream allows no consumer for reading: a work queue requires acknowledgements (10084 for
- * pull consumers, 10098 for push consumers), or the stream or account has its maximum number of consumers (10026).
+ * Errors that mean that the stream allows no consumer for reading: a work queue requires
+ * acknowledgements (10084 for pull consumers, 10098 for push consumers), or the stream or account
+ * has its maximum number of consumers (10026).
  */
 const NO_CONSUMER = [10026, 10084, 10098]
 
 /** Whether the server would reject every consumer for reading. */
-export const allowsNoConsumer = (error: unknown) => error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
+export const allowsNoConsumer = (error: unknown) =>
+  error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
 
 /**
- * Removes a consumer. Returns false without a response; the consumer may still exist, and is then deleted when
- * inactive.
+ * Removes a consumer. Returns false without a response; the consumer may still exist, and is then
+ * deleted when inactive.
  */
-export async function removeConsumer(api: JetStreamApi, stream: string, name: string): Promise<boolean> {
-  const request = deleteConsumer(api, stream, name, Announcement.forOwnData(stream), Math.min(api.timeout, 500))
+export async function removeConsumer(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+): Promise<boolean> {
+  const request = deleteConsumer(
+    api,
+    stream,
+    name,
+    Announcement.forOwnData(stream),
+    Math.min(api.timeout, 500),
+  )
   return request.then(() => true, isAnswer)
 }
 
@@ -278,7 +342,9 @@ export function deliverPolicy(start: Start): Json {
   if ('lastPerSubject' in start) return {deliver_policy: 'last_per_subject'}
   if ('last' in start) return {deliver_policy: 'last'}
   if ('new' in start) return {deliver_policy: 'new'}
-  if ('time' in start) return {deliver_policy: 'by_start_time', opt_start_time: new Date(start.time).toISOString()}
+  if ('time' in start) {
+    return {deliver_policy: 'by_start_time', opt_start_time: new Date(start.time).toISOString()}
+  }
   if (start.sequence <= 1) return {deliver_policy: 'all'}
   return {deliver_policy: 'by_start_sequence', opt_start_seq: start.sequence}
 }

@@ -5,7 +5,10 @@ import {parseDuration, parseTime} from '../../base/units.ts'
 /** A sequence, or a time in milliseconds since the epoch. */
 export type Position = {sequence: Integer} | {time: number}
 
-/** Where to start reading: at a position, with the last message, the last one of each subject, or the next one. */
+/**
+ * Where to start reading: at a position, with the last message, the last one of each subject, or
+ * the next one.
+ */
 export type Start = Position | {last: true} | {lastPerSubject: true} | {new: true}
 
 /**
@@ -16,8 +19,10 @@ export type Start = Position | {last: true} | {lastPerSubject: true} | {new: tru
 export function parsePosition(text: string, flag: string, now = Date.now()): Position {
   const sequence = parseInteger(text)
   if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence}
+
   const ago = parseDuration(text)
   if (ago !== undefined && ago >= 0) return {time: now - ago}
+
   const time = parseTime(text)
   if (time) return {time: time.getTime()}
   throw new UsageError(

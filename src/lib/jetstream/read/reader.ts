@@ -9,28 +9,39 @@ import {isNotFound, type JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
 import type {Getter} from './getter.ts'
 import {chooseGetter, findRetention, keepsDeadMessages, replaceConsumer} from './method.ts'
-import {HEARTBEAT_MS, type Mode, type OrderedConsumer, type OrderedReader, orderedConsumer} from './ordered.ts'
+import {
+  HEARTBEAT_MS,
+  type Mode,
+  type OrderedConsumer,
+  type OrderedReader,
+  orderedConsumer,
+} from './ordered.ts'
 import type {Start} from './position.ts'
 import {isBehind, type ReadContext, reachedEnd, retryRead, type Slice} from './slice.ts'
 import {walk} from './walk.ts'
 
 /**
- * A consumer is lost after this many missed heartbeats. The number doubles for each consumer that is lost before its
- * first message.
+ * A consumer is lost after this many missed heartbeats. The number doubles for each consumer that
+ * is lost before its first message.
  */
 const MISSED_HEARTBEATS = 2
 const MAX_MISSED_HEARTBEATS = 60
 
 /**
- * Reads a part of a stream in order, without gaps or duplicates, and without changing the stream: with a temporary
- * consumer, or with gets where that could delete messages or is not permitted.
+ * Reads a part of a stream in order, without gaps or duplicates, and without changing the stream:
+ * with a temporary consumer, or with gets where that could delete messages or is not permitted.
  *
  * Resolves at the end of the slice, when the receiver wants no more, or when it is interrupted.
  *
- * @throws NotFoundError if the stream does not exist, or is deleted; CliError if it is unavailable for too long, or
- *   reading is not permitted
+ * @throws NotFoundError if the stream does not exist, or is deleted; CliError if it is unavailable
+ *   for too long, or reading is not permitted
  */
-export async function readSlice(api: JetStreamApi, slice: Slice, receiver: Receiver, context: ReadContext) {
+export async function readSlice(
+  api: JetStreamApi,
+  slice: Slice,
+  receiver: Receiver,
+  context: ReadContext,
+) {
   const {interrupt} = context
   if (interrupt?.aborted) return
   let method: Method | undefined
@@ -50,14 +61,18 @@ export async function readSlice(api: JetStreamApi, slice: Slice, receiver: Recei
 /** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
 type Method = {getter?: Getter; untilDrained?: boolean}
 
-async function chooseMethod(api: JetStreamApi, slice: Slice, context: ReadContext): Promise<Method> {
+async function chooseMethod(
+  api: JetStreamApi,
+  slice: Slice,
+  context: ReadContext,
+): Promise<Method> {
   const {warn, interrupt, resumes} = context
   const choose = async (): Promise<Method> => {
     if (interrupt?.aborted) return {}
     const retention = slice.retention ?? (await findRetention(api, slice.stream))
     const getter = await chooseGetter(api, slice.stream, retention, warn)
-    // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old messages are gone,
-    // because a new one is only stored for consumers that wait for it.
+    // Only a consumer sees new messages that others acknowledge at once. It is harmless when the
+    // old messages are gone, because a new one is only stored for consumers that wait for it.
     const isFollowing = getter !== undefined && retention === 'interest' && slice.end === undefined
     return {getter, untilDrained: isFollowing && (await keepsDeadMessages(api))}
   }
@@ -73,10 +88,16 @@ async function chooseMethod(api: JetStreamApi, slice: Slice, context: ReadContex
 }
 
 /**
- * If the consumer is lost, a new one continues after the last message. It uses the faster push consumers, unless
- * the deliver subject does not reach us (the API of another account or domain) or a push consumer fell silent.
+ * If the consumer is lost, a new one continues after the last message. It uses the faster push
+ * consumers, unless the deliver subject does not reach us (the API of another account or domain) or
+ * a push consumer fell silent.
  */
-async function readWithConsumer(api: JetStreamApi, slice: Slice, receiver: Receiver, context: ReadContext) {
+async function readWithConsumer(
+  api: JetStreamApi,
+  slice: Slice,
+  receiver: Receiver,
+  context: ReadContext,
+) {
   const {warn, interrupt, resumes = false} = context
   const reading = new Reading(api, slice, receiver, warn)
   try {
@@ -104,7 +125,9 @@ class Reading implements OrderedReader {
   private start: Start
   /** Sequence of the last message, or the one before the start. */
   position: Integer
-  /** Number of messages until the end, if the slice ends with the pending messages of its consumer. */
+  /**
+   * Number of messages until the end, if the slice ends with the pending messages of its consumer.
+   */
   private left = Infinity
   /** Number of consecutive consumers that were lost before their first message. */
   private lostEarly = 0
@@ -125,6 +148,7 @@ class Reading implements OrderedReader {
     this.start = slice.start
     this.trustsConsumer = slice.end === 'pending'
     this.position = 'sequence' in slice.start ? minus(slice.start.sequence, 1) : 0
+
     this.ended = new Promise((resolve, reject) => {
       this.finish = () => {
         this.over = true
@@ -170,15 +194,20 @@ class Reading implements OrderedReader {
     this.consumer = consumer
     const {pending, after, bound} = await consumer.open()
     if (this.over || attempt !== this.attempts) return
+
     if (mode === 'push' && !bound) {
       // The deliver subject does not reach us.
       this.mode = 'pull'
       await this.release()
       return attempt === this.attempts ? this.begin(attempt) : undefined
     }
-    // A consumer for the last message of each subject has to start from the beginning. Messages that were read already
-    // are skipped.
-    if (!('lastPerSubject' in start) && this.position <= after) this.start = {sequence: plus(after, 1)}
+
+    // A consumer for the last message of each subject has to start from the beginning. Messages
+    // that were read already are skipped.
+    if (!('lastPerSubject' in start) && this.position <= after) {
+      this.start = {sequence: plus(after, 1)}
+    }
+
     if (slice.end === 'pending') this.left = Math.min(this.left, pending)
     if (consumer.pending() === 0) await this.checkEnd()
   }
@@ -187,25 +216,30 @@ class Reading implements OrderedReader {
   private async release(): Promise<void> {
     if (this.consumer) this.obsolete.add(this.consumer)
     this.consumer = undefined
-    const remove = async (consumer: OrderedConsumer) => (await consumer.close()) && this.obsolete.delete(consumer)
+    const remove = async (consumer: OrderedConsumer) =>
+      (await consumer.close()) && this.obsolete.delete(consumer)
     await Promise.all([...this.obsolete].map(remove))
   }
 
   message(frame: Frame, delivery: Delivery): void {
     if (this.over) return
+
     const {slice} = this
     const {sequence} = delivery
     this.lostEarly = 0
+
     if (isBehind(slice, delivery)) {
       this.finish()
       return
     }
+
     let isEnough = false
     if (sequence > this.position) {
       this.position = sequence
       this.left--
       isEnough = this.receiver.message(frame, delivery) === true
     }
+
     if (isEnough || sequence === slice.end) this.finish()
     else if (delivery.pending === 0 || this.left <= 0) this.idle()
   }
@@ -225,16 +259,18 @@ class Reading implements OrderedReader {
   error = (thrown: unknown): void => this.fail(thrown)
 
   /**
-   * The consumer has no more messages. Its server may be behind the leader, so the leader decides whether this is the
-   * end.
+   * The consumer has no more messages. Its server may be behind the leader, so the leader decides
+   * whether this is the end.
    */
   private async checkEnd(): Promise<void> {
     const {api, slice, position} = this
     if (this.isChecking || this.over || slice.end === undefined) return
+
     if (this.trustsConsumer) {
       if (this.left <= 0 || this.consumer?.pending() === 0) this.finish()
       return
     }
+
     this.isChecking = true
     try {
       if ((await reachedEnd(api, slice, position)) && position === this.position) this.finish()
@@ -247,14 +283,17 @@ class Reading implements OrderedReader {
     } finally {
       this.isChecking = false
     }
+
     if (this.trustsConsumer) await this.checkEnd()
   }
 
   private checkHeartbeat(): void {
     const {api, consumer} = this
     if (this.over || this.isRecovering || !consumer || !isConnected(api.connection)) return
+
     const allowed = Math.min(MISSED_HEARTBEATS * 2 ** this.lostEarly, MAX_MISSED_HEARTBEATS)
     if (consumer.beat() <= allowed) return
+
     checkLiveness(api.connection)
     this.lostEarly++
     this.mode = this.mode === 'push' ? 'pull' : consumer.isCutShort() ? 'single' : this.mode
@@ -280,7 +319,10 @@ class Reading implements OrderedReader {
 
   private restart(): Promise<void> {
     const {api, slice, position} = this
-    if (!('lastPerSubject' in slice.start) && position > 0) this.start = {sequence: plus(position, 1)}
+    if (!('lastPerSubject' in slice.start) && position > 0) {
+      this.start = {sequence: plus(position, 1)}
+    }
+
     return retryRead(api, slice, position, async () => {
       await this.release()
       if (this.over) return

@@ -20,8 +20,9 @@ export type Slice = {
   subjects: string[]
   start: Start
   /**
-   * The last sequence; without it, reading continues with new messages. `pending` ends after the messages that are
-   * pending when the consumer is created, for users who may not ask for the last sequence.
+   * The last sequence; without it, reading continues with new messages. `pending` ends after the
+   * messages that are pending when the consumer is created, for users who may not ask for the last
+   * sequence.
    */
   end?: Integer | 'pending'
   headersOnly?: boolean
@@ -43,47 +44,70 @@ export type ReadContext = {
 /** Whether a message is after the end of the slice. */
 export function isBehind({end, until}: Slice, delivered: Delivered): boolean {
   // Most slices have no `until`, and reading the time of each message is slow.
-  return delivered.sequence > getLastSequence(end) || (until !== undefined && delivered.time > until)
+  return (
+    delivered.sequence > getLastSequence(end) || (until !== undefined && delivered.time > until)
+  )
 }
 
 /** The last sequence of a slice, or Infinity. */
-export const getLastSequence = (end: Slice['end']): Integer => (typeof end === 'string' ? Infinity : (end ?? Infinity))
+export const getLastSequence = (end: Slice['end']): Integer =>
+  typeof end === 'string' ? Infinity : (end ?? Infinity)
 
 /**
- * Repeats `work` while the stream is unavailable: for a minute, or without a limit if the slice has no end.
+ * Repeats `work` while the stream is unavailable: for a minute, or without a limit if the slice has
+ * no end.
  *
  * @param position last sequence that was read
  * @throws NotFoundError if the stream was deleted; otherwise what `work` throws
  */
-export async function retryRead<T>(api: JetStreamApi, slice: Slice, position: Integer, work: () => Promise<T>) {
+export async function retryRead<T>(
+  api: JetStreamApi,
+  slice: Slice,
+  position: Integer,
+  work: () => Promise<T>,
+) {
   const giveUp = performance.now() + GIVE_UP_MS
   for (;;) {
     try {
       return await work()
     } catch (error) {
-      if (isNotFound(error))
+      if (isNotFound(error)) {
         throw new NotFoundError(
           `the stream ${slice.stream} is gone, it was deleted while it was read`,
           `everything up to sequence ${position} was read`,
         )
+      }
+
       const isFinal = isDenied(error) || allowsNoConsumer(error)
       if (isFinal || (slice.end !== undefined && performance.now() > giveUp)) throw error
+
       checkLiveness(api.connection)
       await delay(RETRY_MS)
     }
   }
 }
 
-/** Asks the leader whether the slice has no messages after `position`, the last sequence that was read, or 0. */
-export async function reachedEnd(api: JetStreamApi, slice: Slice, position: Integer): Promise<boolean> {
+/**
+ * Asks the leader whether the slice has no messages after `position`, the last sequence that was
+ * read, or 0.
+ */
+export async function reachedEnd(
+  api: JetStreamApi,
+  slice: Slice,
+  position: Integer,
+): Promise<boolean> {
   const {stream, start} = slice
   const subjects = slice.subjects.length > 0 ? slice.subjects : ['>']
   if (position === 0 && 'time' in start) {
     if ((await streamState(api, stream)).lastTime < start.time) return true
-    const newest = await Promise.all(subjects.map((subject) => getMessage(api, stream, {last_by_subj: subject})))
+    const newest = await Promise.all(
+      subjects.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
+    )
     return newest.every((message) => !message || Date.parse(message.time) < start.time)
   }
-  const seq = position > 0 ? plus(position, 1) : greatest(1, 'sequence' in start ? start.sequence : 1)
+
+  const seq =
+    position > 0 ? plus(position, 1) : greatest(1, 'sequence' in start ? start.sequence : 1)
   const next = await getNextMessage(api, stream, subjects, seq)
   return !next || next.seq > getLastSequence(slice.end)
 }

@@ -4,7 +4,10 @@ import {isObject, type JetStreamApi} from '../api.ts'
 import {getMessage} from './get.ts'
 import type {Start} from './position.ts'
 
-/** The state of a stream, and the settings that affect reading. Times are in milliseconds since the epoch. */
+/**
+ * The state of a stream, and the settings that affect reading. Times are in milliseconds since the
+ * epoch.
+ */
 export type SequenceRange = {
   messages: Integer
   firstSequence: Integer
@@ -30,7 +33,8 @@ export async function streamState(api: JetStreamApi, stream: string): Promise<Se
 }
 
 /**
- * The end of the messages that a stream has now, as `Slice.end`. Warns if this user may not ask for the last sequence.
+ * The end of the messages that a stream has now, as `Slice.end`. Warns if this user may not ask for
+ * the last sequence.
  */
 export async function currentEnd(api: JetStreamApi, stream: string, warn: (text: string) => void) {
   try {
@@ -44,10 +48,17 @@ export async function currentEnd(api: JetStreamApi, stream: string, warn: (text:
 }
 
 /** Finds the last or next sequence, for reading without a consumer. */
-export async function resolveStart(api: JetStreamApi, stream: string, subjects: string[], start: Start) {
+export async function resolveStart(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  start: Start,
+) {
   if (!('last' in start || 'new' in start)) return start
   const filters = 'new' in start ? [] : subjects.length > 0 ? subjects : ['>']
-  const last = await Promise.all(filters.map((subject) => getMessage(api, stream, {last_by_subj: subject})))
+  const last = await Promise.all(
+    filters.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
+  )
   const sequence = last.reduce<Integer>((newest, message) => greatest(newest, message?.seq ?? 0), 0)
   return {sequence: sequence || plus((await streamState(api, stream)).lastSequence, 1)}
 }

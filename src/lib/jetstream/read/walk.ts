@@ -23,8 +23,8 @@ type WalkOptions = ReadContext & {
 }
 
 /**
- * Reads a slice with gets instead of a consumer. New messages are found by polling, so those that the stream deletes in
- * between are missed.
+ * Reads a slice with gets instead of a consumer. New messages are found by polling, so those that
+ * the stream deletes in between are missed.
  *
  * @returns the sequence to continue with, if it stopped because of `untilDrained`
  * @throws as readSlice
@@ -59,7 +59,13 @@ class Walker {
   /** Undefined if the user may not ask for it. */
   private state: SequenceRange | undefined
 
-  constructor(api: JetStreamApi, getter: Getter, slice: Slice, receiver: Receiver, options: WalkOptions) {
+  constructor(
+    api: JetStreamApi,
+    getter: Getter,
+    slice: Slice,
+    receiver: Receiver,
+    options: WalkOptions,
+  ) {
     this.api = api
     this.getter = getter
     this.slice = slice
@@ -80,8 +86,15 @@ class Walker {
 
     if (slice.end === undefined) return this.follow(first, last)
     await this.read(first, last)
-    if (this.getter.isDirect && !this.isOver && this.position < last && this.state?.replicas !== 1) {
-      this.options.warn(`${slice.stream} was read with direct gets: the end is where a replica has no more`)
+    if (
+      this.getter.isDirect &&
+      !this.isOver &&
+      this.position < last &&
+      this.state?.replicas !== 1
+    ) {
+      this.options.warn(
+        `${slice.stream} was read with direct gets: the end is where a replica has no more`,
+      )
     }
   }
 
@@ -89,19 +102,24 @@ class Walker {
     const {api, slice, getter, options} = this
     let next = first
     let last = lastAtStart
+
     for (let round = 0; !this.isOver; round++) {
       if (options.untilDrained && this.hasDeletedUpTo(lastAtStart)) {
         this.rest = next
         return
       }
+
       await this.read(next, last)
       // A replica that is behind has the rest later.
       next = greatest(next, plus(getter.isDirect ? this.position : last, 1))
       if (this.isOver) return
 
       if (round === 0) {
-        options.warn(`Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`)
+        options.warn(
+          `Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`,
+        )
       }
+
       await delay(POLL_MS)
       this.state &&= await this.retry(() => stateIfPermitted(api, slice.stream))
       last = await this.retry(() => this.findLast())
@@ -116,14 +134,21 @@ class Walker {
   /** Passes on the messages from `first` to `last`. */
   private async read(first: Integer, last: Integer): Promise<void> {
     const {getter, slice, state} = this
-    const batches = getBatches(getter, {subjects: slice.subjects, first, last}, (work) => this.retry(work))
+    const batches = getBatches(getter, {subjects: slice.subjects, first, last}, (work) =>
+      this.retry(work),
+    )
     let left = Number(state?.messages ?? Infinity)
+
     // A batch waits for the next one, so that the last message is known when it is passed on.
     let waiting: Fetched[] = []
     for await (const found of batches) {
-      const batch = 'lastPerSubject' in slice.start ? await this.retry(() => this.keepNewest(found)) : found
+      const batch =
+        'lastPerSubject' in slice.start ? await this.retry(() => this.keepNewest(found)) : found
       if (batch.length === 0) continue
-      await this.deliver(waiting, (sequence) => Math.max(1, Math.min(--left, Number(minus(last, sequence)))))
+
+      await this.deliver(waiting, (sequence) =>
+        Math.max(1, Math.min(--left, Number(minus(last, sequence)))),
+      )
       if (this.isOver) return
       waiting = batch
     }
@@ -132,17 +157,27 @@ class Walker {
     await this.deliver(waiting, () => --left)
   }
 
-  /** @param countPending the most messages that can follow one; only a consumer knows their exact number */
-  private async deliver(batch: Fetched[], countPending: (sequence: Integer) => number): Promise<void> {
+  /**
+   * @param countPending the most messages that can follow one; only a consumer knows their exact
+   *   number
+   */
+  private async deliver(
+    batch: Fetched[],
+    countPending: (sequence: Integer) => number,
+  ): Promise<void> {
     const {slice, receiver} = this
     if (batch.length === 0 || this.isOver) return
+
     for (const {frame, delivered} of batch) {
       if (isBehind(slice, delivered)) this.stop()
       if (this.isOver) break
       this.position = delivered.sequence
       delivered.pending = countPending(delivered.sequence)
-      if (receiver.message(slice.headersOnly ? omitBody(frame) : frame, delivered) === true) this.stop()
+      if (receiver.message(slice.headersOnly ? omitBody(frame) : frame, delivered) === true) {
+        this.stop()
+      }
     }
+
     receiver.chunk?.()
     await receiver.busy
   }
@@ -156,10 +191,14 @@ class Walker {
 
   /** The last sequence of each subject, or 0. */
   private findNewest(subjects: string[]): Promise<Integer[]> {
-    return mapConcurrently(subjects.length > 0 ? subjects : ['>'], MAX_CONCURRENCY, async (subject) => {
-      const message = await this.getter.get({last_by_subj: subject})
-      return message?.delivered.sequence ?? 0
-    })
+    return mapConcurrently(
+      subjects.length > 0 ? subjects : ['>'],
+      MAX_CONCURRENCY,
+      async (subject) => {
+        const message = await this.getter.get({last_by_subj: subject})
+        return message?.delivered.sequence ?? 0
+      },
+    )
   }
 
   private async findLast(): Promise<Integer> {
@@ -176,7 +215,10 @@ class Walker {
     return newest || plus(last, 1)
   }
 
-  /** Bisects the stream for the first sequence from which all messages were stored at `time` or later. */
+  /**
+   * Bisects the stream for the first sequence from which all messages were stored at `time` or
+   * later.
+   */
   private async findTime(time: number, last: Integer): Promise<Integer> {
     let low: Integer = 1
     let high = plus(last, 1)
@@ -186,13 +228,16 @@ class Walker {
       if (message && message.delivered.time < time) low = plus(message.delivered.sequence, 1)
       else high = middle
     }
+
     return low
   }
 
   /** Repeats requests while the stream is unavailable, until reading has ended. */
   private retry<T>(work: () => Promise<T>): Promise<T> {
     // Nobody waits for the result after the end.
-    return retryRead(this.api, this.slice, this.position, () => (this.isOver ? new Promise<T>(() => {}) : work()))
+    return retryRead(this.api, this.slice, this.position, () =>
+      this.isOver ? new Promise<T>(() => {}) : work(),
+    )
   }
 }
 

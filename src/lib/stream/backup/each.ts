@@ -9,7 +9,8 @@ export type BackupOutcome<T> = {done: T[]; failed: BackupFailure[]}
 /**
  * Processes streams one by one. If one fails, the others are processed nevertheless.
  *
- * @throws errors of this program, and any error after the connection is lost or the signal is aborted
+ * @throws errors of this program, and any error after the connection is lost or the signal is
+ *   aborted
  */
 export async function eachStream<T>(
   api: JetStreamApi,
@@ -25,7 +26,9 @@ export async function eachStream<T>(
     } catch (error) {
       const {message, stack} = describeError(error)
       if (stack || api.connection.isClosed() || signal?.aborted) throw error
-      const failure: BackupFailure = Object.defineProperty({stream, reason: message}, 'error', {value: error})
+      const failure: BackupFailure = Object.defineProperty({stream, reason: message}, 'error', {
+        value: error,
+      })
       outcome.failed.push(failure)
       onFailure(failure)
     }
@@ -34,10 +37,20 @@ export async function eachStream<T>(
 }
 
 /** The error after failures (9, or 1 if nothing was done). */
-export function asError(what: string, done: number, failed: BackupFailure[], result: object): CliError {
-  const isPartial = done > 0 || failed.some(({error}) => (error as CliError | undefined)?.exitCode === ExitCode.Partial)
+export function asError(
+  what: string,
+  done: number,
+  failed: BackupFailure[],
+  result: object,
+): CliError {
+  const isPartial =
+    done > 0 ||
+    failed.some(({error}) => (error as CliError | undefined)?.exitCode === ExitCode.Partial)
   const exitCode = isPartial ? ExitCode.Partial : ExitCode.Failed
-  return new CliError(`${what} failed for ${failed.length} of ${done + failed.length} streams`, {exitCode, result})
+  return new CliError(`${what} failed for ${failed.length} of ${done + failed.length} streams`, {
+    exitCode,
+    result,
+  })
 }
 
 export const listFailures = (title: string, failures: BackupFailure[]): string =>

@@ -37,15 +37,26 @@ export function readDescription(folder: string): BackupDescription {
     const hint = `a backup is a folder with ${DESCRIPTION} and ${ARCHIVE}`
     throw new NotFoundError(`no backup in ${folder}`, hint)
   }
+
   const description = parseDocument(`${path} is damaged: it`, readNamedFile(path, {name: path}))
   if (!isObject(description)) throw new CliError(`${path} is damaged: it is not a JSON object`)
-  if (!isObject(description.config) || typeof description.config.name !== 'string')
+  if (!isObject(description.config) || typeof description.config.name !== 'string') {
     throw new CliError(`${path} is damaged: it has no stream configuration`)
+  }
+
   const {config, state} = readStreamInfo(description)
-  return {config, state, archive: isObject(description.archive) ? (description.archive as ArchiveMark) : undefined}
+  return {
+    config,
+    state,
+    archive: isObject(description.archive) ? (description.archive as ArchiveMark) : undefined,
+  }
 }
 
-/** The folders that `account backup` created in a directory, sorted. @throws NotFoundError if it does not exist */
+/**
+ * The folders that `account backup` created in a directory, sorted.
+ *
+ * @throws NotFoundError if it does not exist
+ */
 export function backupFolders(directory: string): string[] {
   checkFolder(directory)
   return readdirSync(directory, {withFileTypes: true})
@@ -61,9 +72,9 @@ function checkFolder(path: string): void {
 }
 
 /**
- * A backup in progress. It replaces an existing backup only when it is complete. Several can be written to one folder
- * at the same time, each to its own file; the last one to complete is kept. If the program is killed, a hidden file
- * remains, which the next backup removes.
+ * A backup in progress. It replaces an existing backup only when it is complete. Several can be
+ * written to one folder at the same time, each to its own file; the last one to complete is kept.
+ * If the program is killed, a hidden file remains, which the next backup removes.
  */
 export class PendingBackup {
   /** Where to write the archive. */
@@ -78,6 +89,7 @@ export class PendingBackup {
     this.createdFolder = makeFolder(folder, 0o700)
     removeAbandoned(archivePath(folder))
     this.partialPath = partialPath(archivePath(folder))
+
     // The server may check a stream for hours before it sends anything.
     this.timer = setInterval(() => touch(this.partialPath), TOUCH_MS).unref()
     // A signal can end the program without running `finally`.
@@ -101,6 +113,7 @@ export class PendingBackup {
     } finally {
       rmSync(draft, {force: true})
     }
+
     this.end()
   }
 
@@ -108,6 +121,7 @@ export class PendingBackup {
     this.end()
     rmSync(this.partialPath, {force: true})
     rmSync(`${this.partialPath}.json`, {force: true})
+
     try {
       if (this.createdFolder) rmdirSync(this.folder)
     } catch {
@@ -148,13 +162,16 @@ const STREAM_IDENTIFIER = 0xff
 /** The identifiers of Snappy and of S2, which the server writes. */
 const MAGIC = /^(?:sNaPpY|S2sTwO)$/
 const CHECKSUM_BYTES = 4
-/** Type and length (3 bytes) of a chunk; if compressed, also its checksum and uncompressed size (up to 5 bytes). */
+/**
+ * Type and length (3 bytes) of a chunk; if compressed, also its checksum and uncompressed size (up
+ * to 5 bytes).
+ */
 const HEAD_BYTES = 4 + CHECKSUM_BYTES + 5
 
 /**
- * Measures and digests the archive of a stream while it is transferred. It parses the framing of S2, which is that of
- * Snappy (https://github.com/google/snappy/blob/main/framing_format.txt), for the uncompressed size and to detect
- * truncation.
+ * Measures and digests the archive of a stream while it is transferred. It parses the framing of
+ * S2, which is that of Snappy (https://github.com/google/snappy/blob/main/framing_format.txt), for
+ * the uncompressed size and to detect truncation.
  */
 export class ArchiveMeter {
   /** Bytes so far. */
@@ -180,6 +197,7 @@ export class ArchiveMeter {
         at += skipped
         continue
       }
+
       this.head[this.headSize++] = piece[at++]!
       if (this.headSize >= 4 && this.headSize === this.neededHead()) this.readHead()
     }
@@ -187,7 +205,9 @@ export class ArchiveMeter {
 
   /** @throws CliError if the last chunk is incomplete */
   end(): ArchiveMark {
-    if (this.left > 0 || this.headSize > 0 || this.chunks < 2) throw new CliError('the archive is truncated')
+    if (this.left > 0 || this.headSize > 0 || this.chunks < 2) {
+      throw new CliError('the archive is truncated')
+    }
     return {size: this.size, digest: `SHA-256=${this.hash.digest('base64url')}`}
   }
 
@@ -207,6 +227,7 @@ export class ArchiveMeter {
     const isIdentifier = type === STREAM_IDENTIFIER && MAGIC.test(head.toString('latin1', 4, 10))
     if (this.chunks === 0 && !isIdentifier) throw new CliError('this is not a stream archive')
     if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new CliError('the archive is damaged')
+
     if (type === COMPRESSED) this.unpacked += this.uncompressedSize()
     if (type === UNCOMPRESSED) this.unpacked += Math.max(0, chunkLength - CHECKSUM_BYTES)
     this.left = chunkLength + 4 - this.headSize

@@ -7,7 +7,12 @@ import {applyFlags} from '../../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {beginRestore} from '../../jetstream/loss/requests.ts'
-import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
+import {
+  readStreamInfo,
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+} from '../../jetstream/streams.ts'
 import {counted, duration, number} from '../../output/human.ts'
 import {Progress} from '../../output/progress.ts'
 import type {Text} from '../../output/sanitize.ts'
@@ -18,7 +23,9 @@ import {archivePath, type BackupDescription} from './folder.ts'
 import {undoRestore} from './undo.ts'
 import {startUpload, type Upload} from './upload.ts'
 
-/** Maximum number of consecutive requests without a response after the server has the whole archive. */
+/**
+ * Maximum number of consecutive requests without a response after the server has the whole archive.
+ */
 const MAX_MISSED = 3
 
 type Reporter = {
@@ -32,11 +39,11 @@ type Reporter = {
 }
 
 /**
- * Restores a stream from a backup (STREAM.RESTORE) and reports the progress. If it fails, the partial stream is
- * removed.
+ * Restores a stream from a backup (STREAM.RESTORE) and reports the progress. If it fails, the
+ * partial stream is removed.
  *
- * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection (5), no progress for
- *   `--timeout` (6), or if a partial stream may remain (9)
+ * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection
+ *   (5), no progress for `--timeout` (6), or if a partial stream may remain (9)
  */
 export async function restoreWithProgress(
   api: JetStreamApi,
@@ -46,30 +53,38 @@ export async function restoreWithProgress(
 ) {
   const {archive, config} = backup
   const started = performance.now()
+
   // A closed stdout must be detected while the restore can be undone.
   const log = (text: Text) => {
     report.log(text)
     flush()
   }
+
   const file = await open(archivePath(folder), 'r')
   let info: StreamInfo
   try {
     const {size} = await file.stat()
-    if (archive && archive.size !== size)
+    if (archive && archive.size !== size) {
       throw new CliError(`the archive in ${folder} has ${size} bytes instead of ${archive.size}`)
+    }
     info = await transfer(api, {folder, file, size}, backup, {...report, log})
   } finally {
     await file.close()
   }
+
   // The Go client rounds to seconds.
   const seconds = Math.round((performance.now() - started) / 1000)
   log(`Restored stream "${config.name}" in ${duration(seconds * 1000)}\n`)
   log(renderStreamInfo(info))
+
   const missing = minus(backup.state.messages, info.state.messages)
   if (missing > 0) {
     const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
-    report.warn(`WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`)
+    report.warn(
+      `WARNING: Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
+    )
   }
+
   return info
 }
 
@@ -84,6 +99,7 @@ async function transfer(
   const upload = startUpload(api, await openUpload(api, backup, announcement))
   const interrupt = () => upload.fail(signal.reason)
   signal.addEventListener('abort', interrupt)
+
   let progress: Progress | undefined
   const send = async () => {
     signal.throwIfAborted()
@@ -94,17 +110,23 @@ async function transfer(
     await upload.send(file, size, backup.archive, (sent) => progress?.update(sent))
     progress?.finish()
     if (progress) log(` done! [${progress.summary()}]\n`)
-    notice(`Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`)
+    notice(
+      `Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`,
+    )
     return finish(api, upload, backup)
   }
+
   try {
     return await Promise.race([send(), upload.failed])
   } catch (error) {
     upload.stop()
     progress?.finish()
-    const delayed = ({message}: Error) => warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
+    const delayed = ({message}: Error) =>
+      warn(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
+
     const removed = await undoRestore(api, upload, backup, signal, delayed).catch((problem) => {
-      const [{message}, {message: reason}] = [describeError(error), describeError(problem)]
+      const {message} = describeError(error)
+      const {message: reason} = describeError(problem)
       throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
         exitCode: ExitCode.Partial,
         hint: `check \`nats stream info ${name}\` and delete the stream before you retry: nats stream rm ${name}`,
@@ -120,27 +142,39 @@ async function transfer(
 }
 
 /** Requests a subject to send the archive to. */
-async function openUpload(api: JetStreamApi, backup: BackupDescription, announcement: Announcement): Promise<string> {
+async function openUpload(
+  api: JetStreamApi,
+  backup: BackupDescription,
+  announcement: Announcement,
+): Promise<string> {
   const {name} = backup.config
   const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
     const hint = `the restore may have started: check \`nats stream info ${name}\` before you retry`
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})
   })
-  if (typeof deliver_subject !== 'string') throw new CliError('the server sent no subject for the archive')
+  if (typeof deliver_subject !== 'string') {
+    throw new CliError('the server sent no subject for the archive')
+  }
+
   return deliver_subject
 }
 
 /**
- * Waits for the stream after the whole archive is sent. This can take any time, and the connection may be lost
- * meanwhile, but the server must respond to requests.
+ * Waits for the stream after the whole archive is sent. This can take any time, and the connection
+ * may be lost meanwhile, but the server must respond to requests.
  */
-async function finish(api: JetStreamApi, upload: Upload, {config, state}: BackupDescription): Promise<StreamInfo> {
+async function finish(
+  api: JetStreamApi,
+  upload: Upload,
+  {config, state}: BackupDescription,
+): Promise<StreamInfo> {
   let missed = 0
   let resolveFound!: (info: StreamInfo) => void
   const found = new Promise<StreamInfo>((resolve) => {
     resolveFound = resolve
   })
+
   const findStream = async () => {
     try {
       const info = await streamInfo(api, config.name)
@@ -153,6 +187,7 @@ async function finish(api: JetStreamApi, upload: Upload, {config, state}: Backup
       if (missed === MAX_MISSED) upload.fail(error)
     }
   }
+
   const timer = setInterval(findStream, api.timeout)
   try {
     upload.end()
@@ -161,6 +196,7 @@ async function finish(api: JetStreamApi, upload: Upload, {config, state}: Backup
     if (info) return info
     if (verdict instanceof Error) throw verdict
     if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
+
     // The result was lost with the connection.
     const late = delay(MAX_MISSED * api.timeout, undefined, {ref: false})
     const restored = await Promise.race([found, late, upload.failed])
@@ -179,13 +215,20 @@ async function finish(api: JetStreamApi, upload: Upload, {config, state}: Backup
  */
 export function override(
   backup: BackupDescription,
-  {file, cluster, tags, replicas}: {file?: Json; cluster?: string; tags?: string[]; replicas?: number},
+  {
+    file,
+    cluster,
+    tags,
+    replicas,
+  }: {file?: Json; cluster?: string; tags?: string[]; replicas?: number},
 ): BackupDescription {
   const {name} = backup.config
-  if (file?.name !== undefined && file.name !== name)
+  if (file?.name !== undefined && file.name !== name) {
     throw new UsageError(
       `--config: the stream name ${JSON.stringify(file.name)} differs from that of the backup, "${name}"`,
     )
+  }
+
   const config: StreamConfig = {...(file ?? backup.config), name}
   return {...backup, config: applyFlags(config, {cluster, tag: tags, replicas}, STREAM_FIELDS)}
 }

@@ -67,11 +67,26 @@ export async function saveStream(
   try {
     for (let attempt = 1; ; attempt++) {
       try {
-        const {description, chunks, meter} = await takeSnapshot(api, stream, backup.partialPath, options, hooks)
+        const {description, chunks, meter} = await takeSnapshot(
+          api,
+          stream,
+          backup.partialPath,
+          options,
+          hooks,
+        )
         await backup.complete(description, hooks.warn)
+
         const {archive, state} = description
         const elapsed = Math.round((performance.now() - started) * 1e6)
-        return {stream, folder, messages: state.messages, ...archive, uncompressed: meter.unpacked, chunks, elapsed}
+        return {
+          stream,
+          folder,
+          messages: state.messages,
+          ...archive,
+          uncompressed: meter.unpacked,
+          chunks,
+          elapsed,
+        }
       } catch (error) {
         if (!(error instanceof TransferError) || attempt === ATTEMPTS) throw error
         hooks.warn(`Restarting the backup of ${stream}: ${error.message}`)
@@ -84,13 +99,19 @@ export async function saveStream(
   }
 }
 
-/** Waits until the leader of a stream responds. @throws the last error if that takes too long */
+/**
+ * Waits until the leader of a stream responds.
+ *
+ * @throws the last error if that takes too long
+ */
 async function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
   for (const end = performance.now() + GIVE_UP_MS; ; await delay(PAUSE_MS)) {
     try {
       const {cluster} = await streamInfo(api, stream)
       if (!cluster || cluster.leader) return
-      if (performance.now() > end) throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
+      if (performance.now() > end) {
+        throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
+      }
     } catch (error) {
       checkLiveness(api.connection)
       if (isNotFound(error) || api.connection.isClosed() || performance.now() > end) throw error
@@ -104,12 +125,20 @@ export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved
 }
 
 /**
- * Requests an archive of a stream (STREAM.SNAPSHOT) and writes it to a file. Chunks are acknowledged when they arrive,
- * or only when they are written if more than 8 MiB wait for the disk, so that memory does not grow.
+ * Requests an archive of a stream (STREAM.SNAPSHOT) and writes it to a file. Chunks are
+ * acknowledged when they arrive, or only when they are written if more than 8 MiB wait for the
+ * disk, so that memory does not grow.
  *
- * @throws TransferError if chunks are missing, or none arrived within `--timeout`; ApiError if the server refuses
+ * @throws TransferError if chunks are missing, or none arrived within `--timeout`; ApiError if the
+ *   server refuses
  */
-async function takeSnapshot(api: JetStreamApi, stream: string, path: string, options: SaveOptions, hooks: SaveHooks) {
+async function takeSnapshot(
+  api: JetStreamApi,
+  stream: string,
+  path: string,
+  options: SaveOptions,
+  hooks: SaveHooks,
+) {
   const {consumers, check, chunkSize = CHUNK_BYTES, windowSize = WINDOW_BYTES} = options
   const request = {
     deliver_subject: createInbox(inboxPrefix(api.connection)),
@@ -118,10 +147,16 @@ async function takeSnapshot(api: JetStreamApi, stream: string, path: string, opt
     chunk_size: chunkSize,
     window_size: windowSize,
   }
+
   const file = await open(path, 'w')
   const download = startDownload(api, file, hooks)
-  const unwatch = watchLife(api.connection, {lost: () => download.fail(new TransferError('the connection was lost'))})
-  const subscription = api.connection.subscribe(request.deliver_subject, {callback: download.receive})
+  const unwatch = watchLife(api.connection, {
+    lost: () => download.fail(new TransferError('the connection was lost')),
+  })
+  const subscription = api.connection.subscribe(request.deliver_subject, {
+    callback: download.receive,
+  })
+
   try {
     const unwatchLeader = check ? watchLeader(api, stream, download.fail) : () => {}
     const response = await Promise.race([
@@ -129,17 +164,22 @@ async function takeSnapshot(api: JetStreamApi, stream: string, path: string, opt
       // All data can arrive before the response, so only errors count.
       download.done.then(() => new Promise<never>(() => {})),
     ]).finally(unwatchLeader)
+
     const {config, state} = readStreamInfo(response)
     hooks.begun?.({config, state})
     download.expectData()
     const chunks = await download.done
     const {meter} = download
+
     // Chunks can arrive before the response.
     hooks.progress?.(meter)
     return {description: {config, state, archive: meter.end()}, chunks, meter}
   } catch (error) {
-    if (error instanceof ApiError && error.description.includes('no impl'))
-      throw new UnsupportedError('this server cannot back up streams with memory storage', {cause: error})
+    if (error instanceof ApiError && error.description.includes('no impl')) {
+      throw new UnsupportedError('this server cannot back up streams with memory storage', {
+        cause: error,
+      })
+    }
     throw error
   } finally {
     unwatch()
@@ -150,8 +190,8 @@ async function takeSnapshot(api: JetStreamApi, stream: string, path: string, opt
 }
 
 /**
- * Fails if the stream gets another leader while the server checks the messages. A check can take hours, and stops when
- * the leader changes.
+ * Fails if the stream gets another leader while the server checks the messages. A check can take
+ * hours, and stops when the leader changes.
  *
  * @returns stops watching
  */
@@ -164,7 +204,11 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
       first ??= leader
       if (leader !== first) fail(new TransferError('the stream leader changed'))
     } catch (error) {
-      fail(new TransferError(`the stream cannot be reached: ${(error as Error).message}`, {cause: error}))
+      fail(
+        new TransferError(`the stream cannot be reached: ${(error as Error).message}`, {
+          cause: error,
+        }),
+      )
     }
   }, api.timeout)
   return () => clearInterval(timer)
@@ -184,20 +228,28 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
   let isComplete = false
   let isStopped = false
   let timer: NodeJS.Timeout | undefined
+
   const fail = (error: unknown) => {
     isStopped = true
     reject(error)
   }
 
-  /** The subject for the acknowledgement ends with the size and number of the chunk. The last chunk may have none. */
+  /**
+   * The subject for the acknowledgement ends with the size and number of the chunk. The last chunk
+   * may have none.
+   */
   const receiveChunk = ({data, reply}: Msg) => {
     chunks++
-    if (reply && !reply.endsWith(`.${data.length}.${chunks}`)) throw new TransferError('chunks were lost')
+    if (reply && !reply.endsWith(`.${data.length}.${chunks}`)) {
+      throw new TransferError('chunks were lost')
+    }
+
     meter.update(data)
     hooks.progress?.(meter)
     const acknowledge = () => {
       if (reply && !isStopped) connection.publish(reply)
     }
+
     const isDiskSlow = unwritten > WINDOW_BYTES
     if (!isDiskSlow) acknowledge()
     unwritten += data.length
@@ -208,14 +260,20 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
     })
     writing.catch(fail)
   }
+
   const receive = (error: Error | null, msg: Msg) => {
     if (isStopped || isComplete) return
+
     timer?.refresh()
     try {
       if (error) throw error
       if (msg.data.length > 0) return receiveChunk(msg)
+
       const {code = 0, description} = msg.headers ?? {}
-      if (code >= 300) throw new TransferError(`the server aborted the backup: ${description || code}`)
+      if (code >= 300) {
+        throw new TransferError(`the server aborted the backup: ${description || code}`)
+      }
+
       isComplete = true
       writing.then(resolveComplete, fail)
     } catch (thrown) {

@@ -10,11 +10,17 @@ import type {BackupDescription} from './folder.ts'
 import type {Upload} from './upload.ts'
 
 const PAUSE_MS = 200
-/** How long to retry, unless three times `--timeout` is longer: elections in a cluster can take ten seconds. */
+/**
+ * How long to retry, unless three times `--timeout` is longer: elections in a cluster can take ten
+ * seconds.
+ */
 const REMOVE_MS = 20_000
 /** How long to retry after a signal, when commands must end within a second. */
 const INTERRUPTED_MS = 800
-/** The first timeout for a response. It doubles with each attempt, because requests to a server that died get none. */
+/**
+ * The first timeout for a response. It doubles with each attempt, because requests to a server that
+ * died get none.
+ */
 const RESPONSE_MS = 1000
 
 const NAME_IN_USE = [10058, 10130]
@@ -23,13 +29,13 @@ const NAME_IN_USE = [10058, 10130]
 class StreamChangedError extends CliError {}
 
 /**
- * Ends an incomplete restore and removes the partial stream. Retries while servers are unreachable. Observed server
- * behaviour:
+ * Ends an incomplete restore and removes the partial stream. Retries while servers are unreachable.
+ * Observed server behaviour:
  *
- * - Up to 2.10, the stream is created when the archive is complete. 2.15 creates it earlier. When the restore ends,
- *   even unsuccessfully, the stream accepts new messages.
- * - A cluster reserves the name from the beginning, although STREAM.INFO does not find the stream. An interrupted
- *   restore leaves an empty stream after some seconds.
+ * - Up to 2.10, the stream is created when the archive is complete. 2.15 creates it earlier. When
+ *   the restore ends, even unsuccessfully, the stream accepts new messages.
+ * - A cluster reserves the name from the beginning, although STREAM.INFO does not find the stream.
+ *   An interrupted restore leaves an empty stream after some seconds.
  * - A single server acknowledges the whole archive before it reports that the name is in use.
  *
  * @param signal leaves less time if it is aborted
@@ -47,12 +53,27 @@ export async function undoRestore(
   const wasComplete = upload.isEnded()
   let problem: Error | undefined
   let isLate = false
+
   const tryRepeatedly = async (): Promise<boolean> => {
     for (let timeout = signal.aborted ? PAUSE_MS : RESPONSE_MS; ; timeout *= 2) {
       try {
-        return await removeStream(api, upload, description, wasComplete, Math.min(timeout, api.timeout))
+        return await removeStream(
+          api,
+          upload,
+          description,
+          wasComplete,
+          Math.min(timeout, api.timeout),
+        )
       } catch (error) {
-        if (isLate || error instanceof StreamChangedError || isDenied(error) || api.connection.isClosed()) throw error
+        if (
+          isLate ||
+          error instanceof StreamChangedError ||
+          isDenied(error) ||
+          api.connection.isClosed()
+        ) {
+          throw error
+        }
+
         if (!problem) delayed(error as Error)
         problem = error as Error
         checkLiveness(api.connection)
@@ -60,6 +81,7 @@ export async function undoRestore(
       }
     }
   }
+
   const late = deadline(signal, Math.max(REMOVE_MS, 3 * api.timeout)).then(() => {
     isLate = true
     throw problem ?? new CliError('no server answered in time')
@@ -93,33 +115,48 @@ async function removeStream(
       if (!exists) upload.abort()
       upload.end()
     }
+
     await Promise.race([upload.concluded, delay(timeout)])
     // A server may be about to create the stream.
     if (!exists) await delay(PAUSE_MS)
   }
+
   const verdict = upload.verdict()
   if (verdict instanceof ApiError && NAME_IN_USE.includes(verdict.causeCode)) return false
+
   const found = await find()
   if (found && !isRestored(found, description)) return false
-  if (!found && wasComplete && !(verdict instanceof Error))
+  if (!found && wasComplete && !(verdict instanceof Error)) {
     throw new CliError('the server may still be restoring the archive')
+  }
+
   // This is also necessary if no stream was found: a cluster would create one later.
-  const deletion = deleteStream(api, name, Announcement.forOwnData(name), Math.max(timeout, RESPONSE_MS))
+  const deletion = deleteStream(
+    api,
+    name,
+    Announcement.forOwnData(name),
+    Math.max(timeout, RESPONSE_MS),
+  )
   return (await ifFound(deletion)) !== undefined
 }
 
 /**
- * Whether a stream was created by the restore, and not by another user meanwhile: it has the same configuration and no
- * messages that are missing in the backup.
+ * Whether a stream was created by the restore, and not by another user meanwhile: it has the same
+ * configuration and no messages that are missing in the backup.
  *
  * @throws StreamChangedError if it has such messages
  */
-function isRestored({config, state}: StreamInfo, {config: wanted, state: saved}: BackupDescription): boolean {
+function isRestored(
+  {config, state}: StreamInfo,
+  {config: wanted, state: saved}: BackupDescription,
+): boolean {
   const {subjects = [], retention = 'limits', storage = 'file'} = wanted
   const isSame = subjects.length === 0 || isDeepStrictEqual(config.subjects, subjects)
   if (!isSame || config.retention !== retention || config.storage !== storage) return false
+
   const isLater = Date.parse(state.last_ts ?? '') > Date.parse(saved.last_ts ?? '')
   const hasNewMessages = state.last_seq > saved.last_seq || (state.messages > 0 && isLater)
+
   // Streams without subjects only have copied messages.
   if (subjects.length > 0 && hasNewMessages) throw new StreamChangedError('it has new messages')
   return true

@@ -17,18 +17,27 @@ const NO_RESPONDERS = 503
 export type UploadVerdict = Json | Error | 'gone'
 
 export type Upload = {
-  /** Rejects if the server refuses, accepts no data for `--timeout` (6), or the connection is lost (5). */
+  /**
+   * Rejects if the server refuses, accepts no data for `--timeout` (6), or the connection is lost
+   * (5).
+   */
   failed: Promise<never>
   fail(thrown: unknown): void
   /** Resolves when there is a verdict. */
   concluded: Promise<void>
   /**
-   * Sends the archive. Resolves when the server has all chunks, but does not send the end of the archive.
+   * Sends the archive. Resolves when the server has all chunks, but does not send the end of the
+   * archive.
    *
    * @param mark the size and digest from the backup, if known
    * @throws CliError if the archive is truncated or was changed
    */
-  send(file: FileHandle, size: number, mark?: ArchiveMark, progress?: (sent: number) => void): Promise<void>
+  send(
+    file: FileHandle,
+    size: number,
+    mark?: ArchiveMark,
+    progress?: (sent: number) => void,
+  ): Promise<void>
   /** Marks the end of the archive. The result of the restore follows. */
   end(): void
   stop(): void
@@ -37,13 +46,17 @@ export type Upload = {
   isEnded(): boolean
   /** Number of chunks of an archive with this size. */
   chunksOf(size: number): number
-  /** Makes the server discard the archive: it aborts on a message without a reply subject. There is no response. */
+  /**
+   * Makes the server discard the archive: it aborts on a message without a reply subject. There is
+   * no response.
+   */
   abort(): void
   close(): void
 }
 
 /**
- * Sends an archive to the subject that the server opened for it (STREAM.RESTORE). The server acknowledges each chunk.
+ * Sends an archive to the subject that the server opened for it (STREAM.RESTORE). The server
+ * acknowledges each chunk.
  */
 export function startUpload({connection, timeout}: JetStreamApi, subject: string): Upload {
   const chunkSize = Math.min(CHUNK_BYTES, connection.info?.max_payload ?? CHUNK_BYTES)
@@ -67,17 +80,21 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     if (result instanceof Error) fail(result)
     else if (result === 'gone' && !isEnded) fail(new CliError('the server aborted the restore'))
   }
+
   /** Acknowledgements are empty and arrive in order. Everything else is the verdict. */
   const receive = (error: Error | null, msg: Msg) => {
     timer?.refresh()
     if (error) return fail(error)
     if (msg.headers?.code === NO_RESPONDERS) return conclude('gone')
     if (msg.data.length > 0) return conclude(readVerdict(msg))
+
     const buffer = unacknowledged.shift()
     if (!buffer) return
+
     unused.push(buffer)
     onAck()
   }
+
   const nextAck = () =>
     new Promise<void>((resolve) => {
       onAck = resolve
@@ -87,13 +104,19 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     isEnded = true
     connection.publish(subject, '', {reply: inbox})
   }
+
   const stop = () => {
     isStopped = true
     clearTimeout(timer)
     timer = undefined
   }
+
   const subscription = connection.subscribe(inbox, {callback: receive})
-  const lost = () => fail(new CliError('the connection was lost during the restore', {exitCode: ExitCode.Unreachable}))
+  const lost = () =>
+    fail(
+      new CliError('the connection was lost during the restore', {exitCode: ExitCode.Unreachable}),
+    )
+
   const unwatch = watchLife(connection, {
     // A server with the complete archive continues without the connection.
     lost: () => isEnded || lost(),
@@ -101,27 +124,39 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     closed: lost,
   })
 
-  async function send(file: FileHandle, size: number, mark?: ArchiveMark, progress?: (sent: number) => void) {
+  async function send(
+    file: FileHandle,
+    size: number,
+    mark?: ArchiveMark,
+    progress?: (sent: number) => void,
+  ) {
     const meter = new ArchiveMeter()
     timer = setTimeout(() => {
       checkLiveness(connection)
       const message = `the server accepted no data for ${goDuration(timeout)}`
-      fail(new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}))
+      fail(
+        new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}),
+      )
     }, timeout)
+
     while (meter.size < size && !isStopped) {
       if (unacknowledged.length === WINDOW) await nextAck()
       const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
       const {bytesRead} = await file.read(buffer, 0, buffer.length, meter.size)
       if (bytesRead === 0 || isStopped) break
+
       const chunk = buffer.subarray(0, bytesRead)
       meter.update(chunk)
       unacknowledged.push(buffer)
       connection.publish(subject, chunk, {reply: inbox})
       progress?.(meter.size)
     }
+
     const {digest} = meter.end()
-    if (mark && mark.digest !== digest)
+    if (mark && mark.digest !== digest) {
       throw new CliError('the archive was modified after the backup: its digest differs')
+    }
+
     while (unacknowledged.length > 0) await nextAck()
     stop()
   }

@@ -47,10 +47,17 @@ const either = (summary: string) => Flags.boolean({allowNo: true, summary})
 /** Settings that can be changed later: flags of `stream edit`, `add` and `copy`. */
 export const streamFlags = {
   subjects: repeatable('SUBJECTS', 'Subjects to store, separated by commas'),
-  description: Flags.string({...mayBeEmpty, helpValue: 'TEXT', summary: "Description; '' removes it"}),
+  description: Flags.string({
+    ...mayBeEmpty,
+    helpValue: 'TEXT',
+    summary: "Description; '' removes it",
+  }),
   compression: Flags.string({options: ['none', 's2'], summary: 'Compression of stored messages'}),
   replicas: count({summary: 'Number of replicas'}),
-  tag: repeatable('TAG', 'Place the stream on servers with this tag', {aliases: ['tags'], ...emptyIsNone}),
+  tag: repeatable('TAG', 'Place the stream on servers with this tag', {
+    aliases: ['tags'],
+    ...emptyIsNone,
+  }),
   cluster: filterFlag('NAME', 'Place the stream in this cluster'),
   ack: either('Acknowledge published messages'),
   retention: Flags.string({
@@ -62,7 +69,9 @@ export const streamFlags = {
     options: ['new', 'old'],
     summary: 'Discard policy at a limit: reject new messages or delete old ones',
   }),
-  'discard-per-subject': either('With --discard new, also reject messages above --max-msgs-per-subject'),
+  'discard-per-subject': either(
+    'With --discard new, also reject messages above --max-msgs-per-subject',
+  ),
   'max-age': durationLimit({summary: 'Maximum age of a message'}),
   'max-bytes': size({summary: 'Maximum size of the stream'}),
   'max-consumers': maximum({summary: 'Maximum number of consumers'}),
@@ -90,7 +99,10 @@ export const streamFlags = {
     meaning: 'no markers',
   }),
   'transform-source': filterFlag('SUBJECT', 'Subject transform: subjects to transform'),
-  'transform-destination': filterFlag('SUBJECT', 'Subject transform: new subject, such as new.{{wildcard(1)}}'),
+  'transform-destination': filterFlag(
+    'SUBJECT',
+    'Subject transform: new subject, such as new.{{wildcard(1)}}',
+  ),
   metadata: repeatable('KEY=VALUE', 'Metadata; replaces existing metadata'),
   'republish-source': filterFlag('SUBJECT', 'Republishing: subjects to republish'),
   'republish-destination': filterFlag('SUBJECT', 'Republishing: destination subject'),
@@ -146,7 +158,8 @@ export const contradictions: Contradictions<StreamOptions> = {
 }
 
 /** Describes a configuration field with the text of its flag. */
-export const aboutField = ({flag}: Field) => flag && aboutFlag(newStreamFlags[flag as keyof typeof newStreamFlags])
+export const aboutField = ({flag}: Field) =>
+  flag && aboutFlag(newStreamFlags[flag as keyof typeof newStreamFlags])
 
 /** Conversions for flags whose value differs from that of the field. */
 const CONVERSIONS: Conversions = {
@@ -164,11 +177,13 @@ const CONVERSIONS: Conversions = {
 export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
   const changes = changesByFlags(before, options, STREAM_FIELDS, CONVERSIONS)
   if (options.ack !== undefined) changes.no_ack = !options.ack
+
   const {mirror, subjects, sources} = {...before, ...changes} as StreamConfig
   if (mirror && !options['no-mirror']) {
     if (subjects?.length) throw new UsageError('a mirror cannot have subjects')
     if (sources?.length) throw new UsageError('a mirror cannot have sources')
   }
+
   const config = changeStream(before, changes)
   if (options['no-mirror']) delete config.mirror
   if (options['no-transform']) delete config.subject_transform
@@ -178,7 +193,8 @@ export function buildStream(before: StreamConfig, options: StreamOptions): Strea
 }
 
 /**
- * Adds the default duplicate window to a configuration for a file, because servers set none for streams with sources.
+ * Adds the default duplicate window to a configuration for a file, because servers set none for
+ * streams with sources.
  */
 export function createDraft(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
@@ -194,13 +210,21 @@ export function createDraft(config: StreamConfig): StreamConfig {
 export function parseSource(flag: string, text: string): StreamSource {
   if (!text.trimStart().startsWith('{')) return {name: text}
   const source = parseDocument(flag, text, undefined, ExitCode.Usage)
-  if (isObject(source) && typeof source.name === 'string' && source.name)
+  if (isObject(source) && typeof source.name === 'string' && source.name) {
     return normalise(source, SOURCE_FIELDS) as StreamSource
+  }
   throw new UsageError(`${flag}: the JSON has no stream "name"`)
 }
 
-/** The command that creates the same stream without prompts. Options that change nothing are omitted. */
-export function commandLine(name: string, options: StreamOptions, build: (options: StreamOptions) => Json): string {
+/**
+ * The command that creates the same stream without prompts. Options that change nothing are
+ * omitted.
+ */
+export function commandLine(
+  name: string,
+  options: StreamOptions,
+  build: (options: StreamOptions) => Json,
+): string {
   const config = build(options)
   const isNeeded = (option: string) => {
     try {
@@ -210,6 +234,7 @@ export function commandLine(name: string, options: StreamOptions, build: (option
       return true
     }
   }
+
   const durations = durationFlags(STREAM_FIELDS)
   const flags = Object.entries(options)
     .filter(([option]) => isNeeded(option))

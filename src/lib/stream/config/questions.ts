@@ -42,10 +42,20 @@ async function askLimit(
 const askCount = (question: string) => (option: Option) =>
   askLimit(`${question}, -1 for no limit`, option, '-1', readLimit(-1), 'a whole number')
 const askSize = (question: string, option: Option, initial = '-1') =>
-  askLimit(`${question}, -1 for no limit`, option, initial, readSizeLimit(-1), 'a size such as 512, 10k or 1GB')
+  askLimit(
+    `${question}, -1 for no limit`,
+    option,
+    initial,
+    readSizeLimit(-1),
+    'a size such as 512, 10k or 1GB',
+  )
 const askDuration = (question: string, option: Option, initial: string) =>
   askLimit(question, option, initial, readDurationLimit, 'a duration such as 90s, 1h30m or 7d')
-const askOne = (question: string, initial: string, choices: [value: string, name: string, description: string][]) => {
+const askOne = (
+  question: string,
+  initial: string,
+  choices: [value: string, name: string, description: string][],
+) => {
   const shown = choices.map(([value, name, description]) => ({value, name, description}))
   return (option: Option) => askChoice(question, `--${option}`, shown, initial)
 }
@@ -73,7 +83,8 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   {
     option: 'replicas',
     ask: async (option) => {
-      const check: AnswerCheck = (answer) => (/^[1-5]$/.test(answer) ? undefined : 'a number of servers from 1 to 5')
+      const check: AnswerCheck = (answer) =>
+        /^[1-5]$/.test(answer) ? undefined : 'a number of servers from 1 to 5'
       return Number(await askText('Replication', '--replicas', '1', check, helpOn(option)))
     },
   },
@@ -96,7 +107,8 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
   {option: 'max-msgs-per-subject', when: isNoMirror, ask: askCount('Per Subject Messages Limit')},
   {
     option: 'max-bytes',
-    ask: async (option) => askSize('Total Stream Size', option, (await isLimitRequired()) ? '256MB' : '-1'),
+    ask: async (option) =>
+      askSize('Total Stream Size', option, (await isLimitRequired()) ? '256MB' : '-1'),
   },
   {option: 'max-age', ask: (option) => askDuration('Message TTL, -1 for no limit', option, '-1')},
   {option: 'max-msg-size', ask: (option) => askSize('Max Message Size', option)},
@@ -105,12 +117,20 @@ const QUESTIONS = (isLimitRequired: () => Promise<boolean>): Question[] => [
     when: isNoMirror,
     ask: async (option, {'max-age': age}) => {
       const proposed = defaultWindow({max_age: age})
-      const window = await askDuration('Duplicate tracking time window', option, goDuration(Number(proposed) / 1e6))
+      const window = await askDuration(
+        'Duplicate tracking time window',
+        option,
+        goDuration(Number(proposed) / 1e6),
+      )
+
       // Undefined selects the default of the server, which may be shorter.
       return window === proposed ? undefined : window
     },
   },
-  {option: 'allow-rollup', ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option))},
+  {
+    option: 'allow-rollup',
+    ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option)),
+  },
   {option: 'deny-delete', ask: askAllowed('Allow message deletion')},
   {option: 'deny-purge', ask: askAllowed('Allow purging subjects or the entire stream')},
 ]
@@ -124,7 +144,8 @@ const checkStreamName: AnswerCheck = (answer) => {
 }
 
 /**
- * Prompts for the name of a new stream and all missing settings; with `defaults` only for those without a default.
+ * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
+ * without a default.
  *
  * @param checkFree throws if the name is in use, before the other questions
  * @param isLimitRequired whether the account requires a limit in bytes, which is then proposed
@@ -134,41 +155,63 @@ const checkStreamName: AnswerCheck = (answer) => {
 export async function askStream(
   name: string | undefined,
   {defaults, ...given}: StreamOptions & {defaults?: boolean},
-  {checkFree, isLimitRequired}: {checkFree: (name: string) => Promise<void>; isLimitRequired: () => Promise<boolean>},
+  {
+    checkFree,
+    isLimitRequired,
+  }: {checkFree: (name: string) => Promise<void>; isLimitRequired: () => Promise<boolean>},
 ): Promise<{name: string; options: StreamOptions; asked: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
-  const questions = QUESTIONS(isLimitRequired).filter(({option}) => !defaults || option === 'subjects')
-  const open = questions.filter((question) => isOpen(question, given)).map(({option}) => `--${option}`)
-  const required = [...(name === undefined ? ['STREAM'] : []), ...open.filter((flag) => flag === '--subjects')]
+  const questions = QUESTIONS(isLimitRequired).filter(
+    ({option}) => !defaults || option === 'subjects',
+  )
+  const open = questions
+    .filter((question) => isOpen(question, given))
+    .map(({option}) => `--${option}`)
+  const required = [
+    ...(name === undefined ? ['STREAM'] : []),
+    ...open.filter((flag) => flag === '--subjects'),
+  ]
   needAnswers(
     required,
     open.filter((flag) => flag !== '--subjects'),
   )
+
   // Without a terminal, the name of a mirror or source is enough.
   const asksOrigins = !defaults && isInputTerminal() && Boolean(given.mirror ?? given.source)
   const asked = open.length > 0 || name === undefined || asksOrigins
   if (asked) writeError('Press ENTER for the default, ? for help\n')
 
   const stream =
-    name ?? (await askText('Stream Name', 'the argument STREAM', '', checkStreamName, 'STREAM: Name of the stream'))
+    name ??
+    (await askText(
+      'Stream Name',
+      'the argument STREAM',
+      '',
+      checkStreamName,
+      'STREAM: Name of the stream',
+    ))
   if (open.length > 0) await checkFree(stream)
+
   const options: StreamOptions = {...given}
   for (const question of questions) {
     const {option, ask} = question
     if (isOpen(question, options)) Object.assign(options, {[option]: await ask(option, options)})
   }
+
   if (asksOrigins && options.mirror) options.mirror = await askOrigin(options.mirror, 'mirror')
   if (asksOrigins && options.source) {
     const sources: string[] = []
     for (const source of options.source) sources.push(await askOrigin(source, 'source'))
     options.source = sources
   }
+
   return {name: stream, options, asked}
 }
 
 /**
- * Prompts for the settings of a mirror or source that was given by its name. JSON contains them already.
+ * Prompts for the settings of a mirror or source that was given by its name. JSON contains them
+ * already.
  *
  * @returns the value for the flag: the name or JSON
  */
@@ -176,25 +219,38 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
   const flag = `--${kind}`
   const source = parseSource(flag, given)
   if (given.trimStart().startsWith('{')) return given
+
   const isMirror = kind === 'mirror'
   const name = isMirror ? kind : `"${source.name}"`
   const title = isMirror ? kind : `${kind} ${name}`
-  const ask = (question: string, check?: AnswerCheck, initial?: string) => askText(question, flag, initial, check)
+  const ask = (question: string, check?: AnswerCheck, initial?: string) =>
+    askText(question, flag, initial, check)
 
-  if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag))
+  if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag)) {
     source.consumer = {
       name: await ask('Durable consumer name', needed),
       deliver_subject: await ask('Delivery subject', needed),
     }
-  else if (await askYes(`Adjust ${title} start`, flag)) Object.assign(source, await askStart(title, ask))
-  if (await askYes(`Adjust ${title} filter and transform`, flag)) Object.assign(source, await askFilters(title, ask))
-  if (await askYes(`Import ${name} from a different JetStream domain`, flag))
-    source.external = {api: `$JS.${await ask('JetStream domain', needed)}.API`, deliver: await ask('Delivery prefix')}
-  else if (await askYes(`Import ${name} from a different account`, flag))
+  } else if (await askYes(`Adjust ${title} start`, flag)) {
+    Object.assign(source, await askStart(title, ask))
+  }
+
+  if (await askYes(`Adjust ${title} filter and transform`, flag)) {
+    Object.assign(source, await askFilters(title, ask))
+  }
+
+  if (await askYes(`Import ${name} from a different JetStream domain`, flag)) {
+    source.external = {
+      api: `$JS.${await ask('JetStream domain', needed)}.API`,
+      deliver: await ask('Delivery prefix'),
+    }
+  } else if (await askYes(`Import ${name} from a different account`, flag)) {
     source.external = {
       api: await ask('API prefix of the account', needed),
       deliver: await ask('Delivery prefix', needed),
     }
+  }
+
   return Object.keys(source).length === 1 ? source.name : toJson(source)
 }
 
@@ -205,6 +261,7 @@ async function askStart(title: string, ask: Ask): Promise<Partial<StreamSource>>
   const isCount: AnswerCheck = (answer) => (/^\d+$/.test(answer) ? undefined : 'not a sequence')
   const sequence = parseInteger(await ask(`${subject} Start Sequence`, isCount, '0')) ?? 0
   if (sequence > 0) return {opt_start_seq: sequence}
+
   const isTime: AnswerCheck = (answer) =>
     answer === '' || toRfc3339(answer)
       ? undefined
@@ -220,6 +277,7 @@ async function askFilters(title: string, ask: Ask): Promise<Partial<StreamSource
     if (!src) break
     transforms.push({src, dest: await ask('Subject transform destination')})
   }
+
   const [first] = transforms
   // All servers support a single filter, but only newer ones several.
   if (transforms.length === 1 && !first!.dest) return {filter_subject: first!.src}

@@ -2,7 +2,12 @@ import {isDenied, UsageError} from '../../base/errors.ts'
 import {isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {Pull} from '../../jetstream/consume/pull.ts'
 import {Push} from '../../jetstream/consume/push.ts'
-import {type ConsumerInfo, consumerInfo, consumerInfoIfPermitted, isPush} from '../../jetstream/consumers.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  consumerInfoIfPermitted,
+  isPush,
+} from '../../jetstream/consumers.ts'
 import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {deliverPolicy} from '../../jetstream/read/ordered.ts'
@@ -33,11 +38,13 @@ export async function openDurable(
   const info = existing ?? (await createDurable(api, stream, name, flags))
   const {ack_policy: policy = 'explicit'} = info.config
   const wanted = policy === 'explicit' || policy === 'all'
-  if (flags.ack && !wanted)
+  if (flags.ack && !wanted) {
     throw new UsageError(
       `--ack and the consumer ${stream} > ${name} contradict each other: its ack policy is ${policy}`,
       'leave out --ack',
     )
+  }
+
   const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
   const kind = isPush(info.config) ? 'push' : 'pull'
   notice(
@@ -45,16 +52,29 @@ export async function openDurable(
       ? `Subscribing to JetStream Stream "${stream}" using existing ${kind} consumer "${name}"`
       : `Subscribing to JetStream Stream "${stream}" using new pull consumer "${name}" ${describeStart(flags)}`,
   )
-  const ignored = existing && STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+
+  const ignored =
+    existing && STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
   if (ignored) notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
   if (wanted && !acknowledged) notice('Messages are not acknowledged, and will be delivered again')
   return {info, acknowledged}
 }
 
-async function createDurable(api: JetStreamApi, stream: string, name: string, flags: SubscribeFlags) {
+async function createDurable(
+  api: JetStreamApi,
+  stream: string,
+  name: string,
+  flags: SubscribeFlags,
+) {
   const start = readStart(flags)
   const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
-  const config = {name, durable_name: name, ack_policy: 'explicit', ...deliverPolicy(start), ...filter}
+  const config = {
+    name,
+    durable_name: name,
+    ack_policy: 'explicit',
+    ...deliverPolicy(start),
+    ...filter,
+  }
   return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
 }
 
@@ -68,7 +88,11 @@ export type DurableOptions = {
   warn: (text: string) => void
 }
 
-/** Receives messages of a consumer until the intake is finished. @throws as Pull.run and Push.run */
+/**
+ * Receives messages of a consumer until the intake is finished.
+ *
+ * @throws as Pull.run and Push.run
+ */
 export async function readDurable(
   api: JetStreamApi,
   info: ConsumerInfo,
@@ -77,9 +101,15 @@ export async function readDurable(
 ): Promise<void> {
   const interrupt = intake.signal
   if (!isPush(info.config)) {
-    const limits = {count: count || Infinity, timeout: Infinity, untilEmpty, batch: oneByOne ? 1 : undefined}
+    const limits = {
+      count: count || Infinity,
+      timeout: Infinity,
+      untilEmpty,
+      batch: oneByOne ? 1 : undefined,
+    }
     return new Pull(api, info, intake, {...limits, interrupt, warn}).run()
   }
+
   if (untilEmpty && !info.num_pending) return
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
   try {
@@ -89,22 +119,31 @@ export async function readDurable(
   }
 }
 
-/** Finishes the intake when a push consumer is empty, which is checked until the returned function is called. */
-function endWhenEmpty(api: JetStreamApi, {stream_name, name}: ConsumerInfo, intake: Intake): () => void {
+/**
+ * Finishes the intake when a push consumer is empty, which is checked until the returned function
+ * is called.
+ */
+function endWhenEmpty(
+  api: JetStreamApi,
+  {stream_name, name}: ConsumerInfo,
+  intake: Intake,
+): () => void {
   let before = intake.received
   let empty = 0
   const checkEmpty = async () => {
     const isEmpty = await consumerInfo(api, stream_name, name).then(
       ({num_pending: pending}) => !pending,
-      // If the user is not permitted to read it, the consumer counts as empty when no more messages arrive. `Push`
-      // reports a deleted one.
+      // If the user is not permitted to read it, the consumer counts as empty when no more messages
+      // arrive. `Push` reports a deleted one.
       isDenied,
     )
     empty = isEmpty && intake.received === before ? empty + 1 : 0
     before = intake.received
+
     // The first time, a message may still be in flight.
     if (empty > 1) intake.finish()
   }
+
   const timer = setInterval(checkEmpty, CHECK_MS)
   return () => clearInterval(timer)
 }

@@ -31,7 +31,12 @@ export class Intake implements Receiver {
       () => this.finish(),
       () => this.busy !== undefined,
     )
-    this.details = {number: 0, isReply: false, from: {origin, delivered: {sequence: 0, pending: 0, time: 0}}}
+
+    this.details = {
+      number: 0,
+      isReply: false,
+      from: {origin, delivered: {sequence: 0, pending: 0, time: 0}},
+    }
     for (const [id, subject] of subjects.entries()) sink.subscribed?.(id, subject)
     const several = subjects.length > 1 && sink.subscribed
     this.subscriptions = several ? subjects.map((subject) => matcher([subject])) : []
@@ -56,8 +61,14 @@ export class Intake implements Receiver {
   message(frame: Frame, delivered: Delivered): boolean {
     if (this.signal.aborted) return true
     if (!this.limits.accept(frame, delivered)) return false
-    // The subscription of a consumer can change, so the ID is the position of the subject that matches.
-    frame.sid = this.subscriptions.length > 0 ? this.subscriptions.findIndex((matches) => matches(frame.subject)) : 0
+
+    // The subscription of a consumer can change, so the ID is the position of the subject that
+    // matches.
+    frame.sid =
+      this.subscriptions.length > 0
+        ? this.subscriptions.findIndex((matches) => matches(frame.subject))
+        : 0
+
     const {details, limits} = this
     details.number = limits.received
     details.from.delivered = delivered

@@ -30,6 +30,7 @@ export async function readStream(
     const origin = {stream, consumer: durable, acknowledged}
     intake = new Intake({...limits, subjects: [`${stream} > ${durable}`]}, origin, sink, interrupt)
     intake.begin()
+
     const untilEmpty = flags['terminate-at-end']
     const oneByOne = flags.translate !== undefined
     await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
@@ -39,17 +40,26 @@ export async function readStream(
     if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
     const names = subjects.length > 0 ? subjects : ['>']
     intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
+
     const read = direct
       ? (await import('../../jetstream/read/direct.ts')).readDirect
       : (await import('../../jetstream/read/reader.ts')).readSlice
     intake.begin()
-    for (const slice of slices)
+
+    for (const slice of slices) {
       if (!intake.signal.aborted) await read(api, slice, intake, {warn, interrupt: intake.signal})
+    }
   }
+
   await intake.end()
 }
 
-async function describe(api: JetStreamApi, stream: string, subjects: string[], flags: SubscribeFlags): Promise<string> {
+async function describe(
+  api: JetStreamApi,
+  stream: string,
+  subjects: string[],
+  flags: SubscribeFlags,
+): Promise<string> {
   if (!flags.direct) {
     const names = subjects.length > 0 ? subjects.join(', ') : '>'
     return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartFlags(flags)}`

@@ -15,27 +15,39 @@ import type {SubscribeFlags} from '../flags.ts'
  *
  * @throws NotFoundError if there is none; UsageError if there are several
  */
-export async function findStream(api: JetStreamApi, subjects: string[], name?: string): Promise<string> {
+export async function findStream(
+  api: JetStreamApi,
+  subjects: string[],
+  name?: string,
+): Promise<string> {
   if (name !== undefined) {
     checkName('stream', name)
     return name
   }
+
   const lists = await Promise.all(subjects.map((subject) => streamNames(api, subject)))
-  for (const [i, names] of lists.entries())
+  for (const [i, names] of lists.entries()) {
     if (names.length === 0) throw new NotFoundError(`no stream found with subject: ${subjects[i]}`)
+  }
+
   const common = lists.reduce((found, names) => found.filter((one) => names.includes(one)))
   const [stream, other] = common
-  if (stream === undefined)
+  if (stream === undefined) {
     throw new UsageError(`no stream stores all of ${subjects.join(', ')}`, 'read them one by one')
-  if (other !== undefined)
+  }
+  if (other !== undefined) {
     throw new UsageError(
       `${subjects.join(', ')} is stored by several streams: ${common.join(', ')}`,
       'choose one: --stream NAME',
     )
+  }
+
   return stream
 }
 
-/** The parts of the stream to read, one after the other. Without subjects, all messages are read. */
+/**
+ * The parts of the stream to read, one after the other. Without subjects, all messages are read.
+ */
 export async function planSlices(
   api: JetStreamApi,
   stream: string,
@@ -47,14 +59,17 @@ export async function planSlices(
     ...(subjects.length > 1 ? [{what: 'several subjects', version: '2.10.0'}] : []),
     ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
   ])
+
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly}
   if (flags['terminate-at-end']) {
     const {state, end} = await currentEnd(api, stream, warn)
     return [{...slice, end, retention: state?.retention}]
   }
+
   if (!flags['last-per-subject']) return [slice]
-  // After the last messages that exist now, every new message is read, not only the last one of each subject.
+  // After the last messages that exist now, every new message is read, not only the last one of
+  // each subject.
   const {lastSequence: end} = await streamState(api, stream)
   return [
     {...slice, end},
@@ -87,5 +102,7 @@ export function describeStart(flags: SubscribeFlags): string {
   if (flags['last-per-subject']) return 'for the last messages for each subject in the Stream'
   if (flags.new) return 'delivering any new messages received'
   if (since !== undefined) return `starting with messages since ${duration(since)}`
-  return sequence === undefined ? 'starting with the first message received' : `starting with sequence ${sequence}`
+  return sequence === undefined
+    ? 'starting with the first message received'
+    : `starting with sequence ${sequence}`
 }

@@ -24,12 +24,14 @@ async function furnished(version?: '2.9' | '2.10'): Promise<TestServer> {
     jetstream: true,
     config: `${ACCOUNTS}\njetstream {domain: hub}`,
   })
+
   const {nc, createStream, store} = await connectTo(as('app', server))
   await createStream('CHK', {metadata: {'io.nats.monitor.subjects-critical': '5'}})
   await store([
     {subject: 'chk.1', body: 'one'},
     {subject: 'chk.1', body: 'two'},
   ])
+
   const {consumers} = await jetstreamManager(nc)
   await consumers.add('CHK', {durable_name: 'CC'})
   const pinned = {durable_name: 'PIN', metadata: {'io.nats.monitor.pinned': 'true'}}
@@ -43,11 +45,14 @@ async function furnished(version?: '2.9' | '2.10'): Promise<TestServer> {
 }
 
 const server = await furnished()
-const [APP, SYS] = [as('app', server), as('sys', server)]
+const APP = as('app', server)
+const SYS = as('sys', server)
 
 /** Replaces measured times in the output with T. */
 async function run(lines: string[]) {
-  const words = lines.map((line) => `server check ${line}${/^(meta|server) /.test(line) ? ` --server ${SYS}` : ''}`)
+  const words = lines.map(
+    (line) => `server check ${line}${/^(meta|server) /.test(line) ? ` --server ${SYS}` : ''}`,
+  )
   const results = await nats.each(words, {env: {NATS_URL: APP}})
   const masked = (text: string) => text.replace(/\b\d+(\.\d+)?(µs|ms|s)\b/g, 'T').trimEnd()
   return results.map(({stdout, stderr, code}) => ({stdout: masked(stdout), stderr, code}))
@@ -91,7 +96,11 @@ const TABLE: [line: string, code: number, stdout: string][] = [
     'OK CHK OK:2 messages OK:1 subject | messages=2;;1: subjects=1;;5 sources=0',
   ],
   ['stream --stream NOPE', 2, 'CRITICAL NOPE Crit:could not load info: stream not found (10059)'],
-  ['consumer --stream CHK --consumer CC', 0, 'OK CHK_CC | ack_pending=0 pull_waiting=0 pending=2 redelivered=0'],
+  [
+    'consumer --stream CHK --consumer CC',
+    0,
+    'OK CHK_CC | ack_pending=0 pull_waiting=0 pending=2 redelivered=0',
+  ],
   [
     'consumer --stream CHK --consumer CC --unprocessed-critical 1 --last-delivery-critical 1s --waiting-critical -1',
     2,
@@ -118,14 +127,22 @@ const TABLE: [line: string, code: number, stdout: string][] = [
     2,
     'CRITICAL Stream Message Crit:the body does not match ^z Warn:T old, more than 1ns | age=T;0.0000;7200.0000 size=3B',
   ],
-  ['message --stream CHK --subject chk.none', 2, 'CRITICAL Stream Message Crit:no message on CHK > chk.none'],
+  [
+    'message --stream CHK --subject chk.none',
+    2,
+    'CRITICAL Stream Message Crit:no message on CHK > chk.none',
+  ],
   [
     'message --stream CHK --body-timestamp',
     2,
     'CRITICAL Stream Message Crit:the body is not a time in seconds since 1970 | size=3B',
   ],
   ['message --stream NOPE', 2, 'CRITICAL Stream Message Crit:stream not found (10059)'],
-  ['kv --bucket CKV --key k', 0, 'OK CKV OK:bucket CKV OK:key k found | values=2 bytes=BB replicas=1'],
+  [
+    'kv --bucket CKV --key k',
+    0,
+    'OK CKV OK:bucket CKV OK:key k found | values=2 bytes=BB replicas=1',
+  ],
   [
     'kv --bucket CKV --key gone --values-warn 2 --values-critical 5',
     2,
@@ -168,8 +185,15 @@ test('each check reports its problems', async () => {
       .replace(/bytes=\d+B/, 'bytes=BB')
       .replace(/uptime=.*/, '…')
       .replace(/\d+ connections?/, '2 connections')
-  for (const [row, [line, code, stdout]] of TABLE.entries())
-    expect({line, ...results[row], stdout: stable(results[row]!.stdout)}).toEqual({line, code, stdout, stderr: ''})
+
+  for (const [row, [line, code, stdout]] of TABLE.entries()) {
+    expect({line, ...results[row], stdout: stable(results[row]!.stdout)}).toEqual({
+      line,
+      code,
+      stdout,
+      stderr: '',
+    })
+  }
 })
 
 test('supports all formats, --outfile and JetStream domains', async () => {
@@ -178,22 +202,41 @@ test('supports all formats, --outfile and JetStream domains', async () => {
   const others = ['nagios', 'json', 'text'].map((format) => ({line: 'stream --stream CHK', format}))
   const cases = [...GOOD.map((line) => ({line, format: 'prometheus'})), ...others]
   const fileOf = (i: number) => join(folder, `${i}.out`)
-  const written = await run(cases.map(({line, format}, i) => `${line} --format ${format} --outfile ${fileOf(i)}`))
+  const written = await run(
+    cases.map(({line, format}, i) => `${line} --format ${format} --outfile ${fileOf(i)}`),
+  )
+
   for (const [i, one] of cases.entries()) {
     expect({...one, ...written[i]}).toEqual({...one, stdout: '', stderr: '', code: 0})
     const text = readFileSync(fileOf(i), 'utf8')
-    if (one.format === 'json') expect(JSON.parse(text)).toMatchObject({status: 'OK', perf_data: expect.any(Array)})
-    else expect(text).toMatch({nagios: /^OK .*\n$/, text: /: OK\n\n/, prometheus: /^# HELP nats_/}[one.format]!)
+    if (one.format === 'json') {
+      expect(JSON.parse(text)).toMatchObject({status: 'OK', perf_data: expect.any(Array)})
+    } else {
+      expect(text).toMatch(
+        {nagios: /^OK .*\n$/, text: /: OK\n\n/, prometheus: /^# HELP nats_/}[one.format]!,
+      )
+    }
   }
+
   const ways = ['--js-domain hub', '--js-api-prefix $JS.hub.API --trace']
   const lines = GOOD.map((line, i) => `${line} --json ${ways[i % 2]}`)
-  for (const [i, {stdout, code}] of (await run(lines)).entries())
-    expect({line: lines[i], code, ...JSON.parse(stdout)}).toMatchObject({line: lines[i], code: 0, status: 'OK'})
+  for (const [i, {stdout, code}] of (await run(lines)).entries()) {
+    expect({line: lines[i], code, ...JSON.parse(stdout)}).toMatchObject({
+      line: lines[i],
+      code: 0,
+      status: 'OK',
+    })
+  }
 
   const promtool = await findProgram(['promtool'], ['prometheus'])
   if (!promtool) return
-  const metrics = cases.flatMap(({format}, i) => (format === 'prometheus' ? [readFileSync(fileOf(i))] : []))
-  expect(execFileSync(promtool, ['check', 'metrics'], {input: Buffer.concat(metrics), encoding: 'utf8'})).toBe('')
+
+  const metrics = cases.flatMap(({format}, i) =>
+    format === 'prometheus' ? [readFileSync(fileOf(i))] : [],
+  )
+  expect(
+    execFileSync(promtool, ['check', 'metrics'], {input: Buffer.concat(metrics), encoding: 'utf8'}),
+  ).toBe('')
 })
 
 test('metrics contain the status, and have a configurable prefix', async () => {
@@ -225,6 +268,7 @@ test('check all runs the checks of a file', async () => {
     stream('none', {stream: 'X'}),
   ]
   writeFileSync(file, JSON.stringify({checks}))
+
   const [text, nagios, good] = await run([
     `all --config ${file}`,
     `all --config ${file} --format nagios`,
@@ -233,21 +277,36 @@ test('check all runs the checks of a file', async () => {
   expect(text).toMatchObject({code: 2, stderr: ''})
   expect(text!.stdout).toContain('│ bad  │ CRITICAL │ CHK  │ 2 messages')
   expect(text!.stdout).toMatch(/\n\nCRITICAL: 3 checks: 2 critical, 1 ok$/)
+
   expect(nagios!.stdout.split('\n').slice(0, 3)).toEqual([
     'CRITICAL 3 checks: 2 critical, 1 ok',
     'OK good: CHK OK:1 subject',
     'CRITICAL bad: CHK Crit:2 messages OK:1 subject',
   ])
-  expect(good).toMatchObject({code: 3, stdout: '', stderr: expect.stringContaining('there is no such file')})
+
+  expect(good).toMatchObject({
+    code: 3,
+    stdout: '',
+    stderr: expect.stringContaining('there is no such file'),
+  })
 })
 
 testRefusals('server check', [
-  ['connection --connect-warn 2s --connect-critical 1s', '--connect-warn is above --connect-critical'],
-  ['server --name a --uptime-warn 1s --uptime-critical 2s', '--uptime-warn is below --uptime-critical'],
+  [
+    'connection --connect-warn 2s --connect-critical 1s',
+    '--connect-warn is above --connect-critical',
+  ],
+  [
+    'server --name a --uptime-warn 1s --uptime-critical 2s',
+    '--uptime-warn is below --uptime-critical',
+  ],
   ['jetstream --mem-warn 101 --mem-critical 90', '--mem-warn is above --mem-critical'],
   ['jetstream --mem-warn much', '--mem-warn: "much" is not a percentage'],
   ['connection --connect-warn abc', '--connect-warn: "abc" is not a duration'],
-  ['connection --format bogus', 'Expected --format=bogus to be one of: nagios, json, prometheus, text'],
+  [
+    'connection --format bogus',
+    'Expected --format=bogus to be one of: nagios, json, prometheus, text',
+  ],
   ['connection --format text --json', '--format and --json contradict each other'],
   ['connection --namespace a-b', '--namespace: "a-b" is not a valid prefix'],
   ['stream', 'required flag --stream not provided'],
@@ -277,19 +336,31 @@ describe('an unavailable server is critical, with the cause', () => {
       code: 2,
       stdout: expect.stringMatching(/^CRITICAL JetStream Crit:cannot connect to .* within 500ms/),
     })
-    expect(both).toMatchObject({code: expect.any(Number), stdout: expect.stringContaining(`connected to ${host}`)})
-    expect(refused).toMatchObject({code: 2, stdout: expect.stringContaining('Authorization Violation')})
+    expect(both).toMatchObject({
+      code: expect.any(Number),
+      stdout: expect.stringContaining(`connected to ${host}`),
+    })
+    expect(refused).toMatchObject({
+      code: 2,
+      stdout: expect.stringContaining('Authorization Violation'),
+    })
     expect(refused!.stdout + refused!.stderr).not.toContain('s3cret')
   })
 
   test('--wait repeats the check until the server answers', async () => {
     const late = await startServer()
     await late.stop()
-    const waiting = nats.start(`server check connection --wait 50s --server nats://127.0.0.1:${late.port}`)
+    const waiting = nats.start(
+      `server check connection --wait 50s --server nats://127.0.0.1:${late.port}`,
+    )
     await waiting.waitFor('stderr', /CRITICAL: cannot connect .*; trying again\n/)
     await late.restart()
+
     // On a busy machine, connecting may take long enough for a warning and another attempt.
-    expect(await waiting.done).toMatchObject({code: 0, stdout: expect.stringMatching(/^OK Connection /)})
+    expect(await waiting.done).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^OK Connection /),
+    })
   })
 })
 
@@ -297,8 +368,11 @@ test('checks credentials that expire soon, later, never, or have expired', async
   const {user} = operatorAuth()
   const days = (count: number) => ({expiresIn: count * 86_400})
   const [soon, late, never, over] = await Promise.all(
-    [days(2), days(30), {}, days(-1)].map((options) => secretFile('user.creds', user('u', options).creds)),
+    [days(2), days(30), {}, days(-1)].map((options) =>
+      secretFile('user.creds', user('u', options).creds),
+    ),
   )
+
   const limits = '--validity-warn 7d --validity-critical 1d'
   const results = await run([
     `credential --credential ${soon} ${limits}`,
@@ -307,8 +381,19 @@ test('checks credentials that expire soon, later, never, or have expired', async
     `credential --credential ${never} --no-require-expiry`,
     `credential --credential ${over}`,
   ])
-  expect(results.map(({stdout, code}) => [code, stdout.replace(/, at .*?(?=,| \||$)/, '').split(' | ')[0]])).toEqual([
-    [1, expect.stringMatching(/^WARNING Credential Warn:expires in 1d23h59m\d+s, less than 7d0h0m0s$/)],
+
+  expect(
+    results.map(({stdout, code}) => [
+      code,
+      stdout.replace(/, at .*?(?=,| \||$)/, '').split(' | ')[0],
+    ]),
+  ).toEqual([
+    [
+      1,
+      expect.stringMatching(
+        /^WARNING Credential Warn:expires in 1d23h59m\d+s, less than 7d0h0m0s$/,
+      ),
+    ],
     [0, expect.stringMatching(/^OK Credential OK:expires in 29d23h59m\d+s$/)],
     [2, 'CRITICAL Credential Crit:never expires'],
     [0, 'OK Credential OK:never expires'],
@@ -322,7 +407,7 @@ test.each(['2.9', '2.10'] as const)('all checks support nats-server %s', async (
     (line) => `server check ${line} --server ${as(line.startsWith('server') ? 'sys' : 'app', old)}`,
   )
   const results = await nats.each(lines)
-  expect(results.map(({stdout, stderr, code}) => ({stdout: stdout.slice(0, 3), stderr, code}))).toEqual(
-    GOOD.map(() => ({stdout: 'OK ', stderr: '', code: 0})),
-  )
+  expect(
+    results.map(({stdout, stderr, code}) => ({stdout: stdout.slice(0, 3), stderr, code})),
+  ).toEqual(GOOD.map(() => ({stdout: 'OK ', stderr: '', code: 0})))
 })

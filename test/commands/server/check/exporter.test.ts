@@ -27,6 +27,7 @@ async function startExporter(checks: object[], {url = server.url, flags = ''} = 
   const words = `server check exporter --config ${file} --host 127.0.0.1 --port 0 --timeout 2s ${flags}`
   const running = nats.start(words, {env: {NATS_URL: url}, timeout: 120_000, alone: true})
   await running.waitFor('stdout', /\n/)
+
   const address = running.stdout().trim()
   const scrape = async () => (await fetch(address)).text()
   return {running, address, scrape, configure, file}
@@ -42,13 +43,20 @@ const sampleOf = (metrics: string, name: string) => {
 test('Prometheus scrapes the exporter, and sees a server stop and restart', async ({skip}) => {
   const prometheus = await findProgram(['prometheus'])
   if (!prometheus) return skip('no Prometheus on this machine, and no root with apt to install it')
+
   const target = await startServer({jetstream: true})
   await (await connectTo(target.url)).createStream('ORDERS')
-  const {address} = await startExporter([ORDERS, {name: 'js', kind: 'jetstream'}], {url: target.url})
+  const {address} = await startExporter([ORDERS, {name: 'js', kind: 'jetstream'}], {
+    url: target.url,
+  })
   const folder = temporaryFolder()
   const targets = [new URL(address).host]
   const scrape = {scrape_interval: '1s', scrape_timeout: '1s', static_configs: [{targets}]}
-  writeFileSync(join(folder, 'p.yaml'), JSON.stringify({scrape_configs: [{job_name: 'nats', ...scrape}]}))
+  writeFileSync(
+    join(folder, 'p.yaml'),
+    JSON.stringify({scrape_configs: [{job_name: 'nats', ...scrape}]}),
+  )
+
   const [port] = await freePorts(1)
   const listen = `--web.listen-address=127.0.0.1:${port}`
   const child = spawn(
@@ -62,15 +70,17 @@ test('Prometheus scrapes the exporter, and sees a server stop and restart', asyn
 
   /** Queries the values of a metric by the names of the checks. */
   const query = async (metric: string) => {
-    const answer = await fetch(`http://127.0.0.1:${port}/api/v1/query?query=nats_server_check_${metric}`).catch(
-      () => undefined,
-    )
+    const answer = await fetch(
+      `http://127.0.0.1:${port}/api/v1/query?query=nats_server_check_${metric}`,
+    ).catch(() => undefined)
     const {data} = ((await answer?.json()) ?? {data: {result: []}}) as {
       data: {result: {metric: {check: string}; value: [number, string]}[]}
     }
     return Object.fromEntries(data.result.map(({metric, value}) => [metric.check, value[1]]))
   }
-  const sees = (metric: string, values: object) => expect.poll(() => query(metric), {timeout: 50_000}).toEqual(values)
+
+  const sees = (metric: string, values: object) =>
+    expect.poll(() => query(metric), {timeout: 50_000}).toEqual(values)
   await sees('up', {orders: '1', js: '1'})
   await sees('stream_messages', {orders: '0'})
   await target.kill()
@@ -95,6 +105,7 @@ test('30 scrapes leak no connections or files, and promtool accepts the metrics'
   expect(sampleOf(last, 'exporter_scrapes_total')).toBe(31)
   expect(sampleOf(last, 'exporter_failures_total')).toBe(0)
   expect(sampleOf(last, 'stream_messages')).toBe(3)
+
   // The server may not have noticed yet that the last connection was closed.
   await until(async () => (await connections()) <= before.connections)
   expect(files()).toBeLessThanOrEqual(before.files + 2)
@@ -105,10 +116,14 @@ test('simultaneous requests share the results', async () => {
   const {scrape, address, running} = await startExporter([ORDERS], {url: dam.url})
   const scrapes = Array.from({length: 5}, scrape)
   await dam.filledBy(running)
+
   // It answers the last request when it has received the others.
   await fetch(new URL('/nothing', address))
   dam.open()
-  expect((await Promise.all(scrapes)).map((text) => sampleOf(text, 'exporter_scrapes_total'))).toEqual([1, 1, 1, 1, 1])
+  expect(
+    (await Promise.all(scrapes)).map((text) => sampleOf(text, 'exporter_scrapes_total')),
+  ).toEqual([1, 1, 1, 1, 1])
+
   const page = await fetch(new URL('/', address))
   expect(await page.text()).toContain('│ orders │ OK     │ ORDERS │')
   expect((await fetch(new URL('/nothing', address))).status).toBe(404)
@@ -121,16 +136,22 @@ test('SIGHUP reloads the file, unless it is invalid', async () => {
   running.kill('SIGHUP')
   await running.waitFor(
     'stderr',
-    new RegExp(`Keeping the previous configuration: ${file}:1:\\d+: a check of kind stream has no "msgs"`),
+    new RegExp(
+      `Keeping the previous configuration: ${file}:1:\\d+: a check of kind stream has no "msgs"`,
+    ),
   )
+
   const old = await scrape()
-  expect([sampleOf(old, 'exporter_config_current'), sampleOf(old, 'stream_messages')]).toEqual([0, 3])
+  expect([sampleOf(old, 'exporter_config_current'), sampleOf(old, 'stream_messages')]).toEqual([
+    0, 3,
+  ])
   configure([
     {...ORDERS, name: 'renamed'},
     {name: 'other', kind: 'jetstream'},
   ])
   running.kill('SIGHUP')
   await running.waitFor('stderr', /Reloaded the configuration: 2 checks/)
+
   const fresh = await scrape()
   expect(sampleOf(fresh, 'exporter_config_current')).toBe(1)
   expect(fresh).toContain('nats_server_check_stream_messages{item="ORDERS",check="renamed"} 3')
@@ -141,22 +162,31 @@ test('SIGHUP reloads the file, unless it is invalid', async () => {
 
 test('supports HTTPS, and reloads the certificate', async () => {
   const authority = await certificateAuthority()
-  const [first, second] = [await authority.issue('first'), await authority.issue('second')]
+  const first = await authority.issue('first')
+  const second = await authority.issue('second')
+
   const folder = temporaryFolder()
   const install = ({cert, key}: {cert: string; key: string}) => {
     copyFileSync(cert, join(folder, 'cert.pem'))
     copyFileSync(key, join(folder, 'key.pem'))
   }
+
   install(first)
   const flags = `--https-key ${folder}/key.pem --https-certificate ${folder}/cert.pem --outfile ${folder}/url`
   const file = join(folder, 'checks.yaml')
   writeFileSync(file, JSON.stringify({checks: [ORDERS]}))
-  const running = nats.start(`server check exporter --config ${file} --host 127.0.0.1 --port 0 ${flags}`, {
-    env: {NATS_URL: server.url},
-  })
+
+  const running = nats.start(
+    `server check exporter --config ${file} --host 127.0.0.1 --port 0 ${flags}`,
+    {
+      env: {NATS_URL: server.url},
+    },
+  )
+
   const urlFile = join(folder, 'url')
   await until(() => existsSync(urlFile))
   const address = readFileSync(urlFile, 'utf8').trim()
+
   /** The subject of the certificate. */
   const subject = () =>
     new Promise<string>((resolve, reject) => {
@@ -181,7 +211,12 @@ test('rejects invalid files, ports and requests', async () => {
     3,
     '--https-key and --https-certificate only work together',
   )
-  await nats.fails(`server check exporter --config ${file} --host 127.0.0.1 --port ${port}`, 1, 'EADDRINUSE')
+
+  await nats.fails(
+    `server check exporter --config ${file} --host 127.0.0.1 --port ${port}`,
+    1,
+    'EADDRINUSE',
+  )
   await nats.fails('server check exporter', 3, 'required flag --config not provided')
   await nats.fails('server check exporter --config nosuch', 3, '"nosuch": there is no such file')
 })

@@ -26,15 +26,21 @@ type Schema = string | Schema[] | {[field: string]: Schema}
 function faults(value: unknown, schema: Schema | undefined, path: string): string[] {
   const wrong = [`${path}: ${JSON.stringify(value)}`]
   if (schema === undefined) return [`${path}: unknown field`]
-  if (Array.isArray(schema))
+  if (Array.isArray(schema)) {
     return Array.isArray(value) ? value.flatMap((item) => faults(item, schema[0], path)) : wrong
+  }
+
   if (typeof schema === 'object' || schema === 'texts') {
     if (typeof value !== 'object' || value === null) return wrong
     const inner = (name: string) => (schema === 'texts' ? 'string' : schema[name])
-    return Object.entries(value).flatMap(([name, one]) => faults(one, inner(name), `${path}.${name}`))
+    return Object.entries(value).flatMap(([name, one]) =>
+      faults(one, inner(name), `${path}.${name}`),
+    )
   }
+
   if (schema.includes('|')) return schema.split('|').includes(value as string) ? [] : wrong
   if (schema === 'integer' || schema === 'number') return Number.isInteger(value) ? [] : wrong
+
   const isDuration = schema === 'string' && DURATIONS.test(path)
   return typeof value === schema && (!isDuration || GO_DURATION.test(String(value))) ? [] : wrong
 }
@@ -67,11 +73,13 @@ const render = (found: StoredAsset[]) => {
 test('the controller supports all fields and values of an export', async () => {
   const found: string[] = []
   const kinds = new Set<string>()
-  for (let seed = 1; seed <= 40; seed++)
+  for (let seed = 1; seed <= 40; seed++) {
     for (const {kind, spec} of render(await generated(seed)).manifests) {
       kinds.add(kind)
       found.push(...faults(spec, (CONTROLLER_FIELDS as {[kind: string]: Schema})[kind], kind))
     }
+  }
+
   expect([...new Set(found)]).toEqual([])
   expect([...kinds].sort()).toEqual(['Consumer', 'KeyValue', 'ObjectStore', 'Stream'])
 })
@@ -80,12 +88,18 @@ test('settings that the controller lacks are reported', () => {
   const {warnings} = render([
     stream('S', {allow_batched: true, republish: {src: '>', dest: 'copy.>', headers_only: true}}),
   ])
-  expect(warnings).toEqual(['WARNING: stream S: the controller has no field for allow_batched, republish.headers_only'])
+  expect(warnings).toEqual([
+    'WARNING: stream S: the controller has no field for allow_batched, republish.headers_only',
+  ])
 })
 
 test('a bucket with settings that a KeyValue lacks is written as its Stream', () => {
-  const {manifests, warnings} = render([stream('KV_A', {metadata: {owner: 'billing'}}), stream('KV_B')])
+  const {manifests, warnings} = render([
+    stream('KV_A', {metadata: {owner: 'billing'}}),
+    stream('KV_B'),
+  ])
   expect(warnings).toEqual([])
+
   expect(manifests.map(({kind, metadata, spec}) => [kind, metadata.name, spec])).toEqual([
     [
       'Stream',
@@ -103,16 +117,20 @@ test('a bucket with settings that a KeyValue lacks is written as its Stream', ()
 
 test('texts that YAML 1.1 reads as other types have quotes', () => {
   const text = manifestsToYaml(
-    render([stream('S', {metadata: {a: 'no', b: 'off', c: '010', d: '1_000', e: '12:30:45'}})]).manifests,
+    render([stream('S', {metadata: {a: 'no', b: 'off', c: '010', d: '1_000', e: '12:30:45'}})])
+      .manifests,
   )
   expect(text).toContain('a: "no"\n    b: "off"\n    c: "010"\n    d: "1_000"\n    e: "12:30:45"\n')
   expect(hasOnlyManifests(text)).toBe(true)
 })
 
 test('an export with manual additions is not replaced silently', () => {
-  const text = manifestsToYaml(render([stream('ONE', {max_age: 3_600_000_000_000}), stream('TWO')]).manifests)
+  const text = manifestsToYaml(
+    render([stream('ONE', {max_age: 3_600_000_000_000}), stream('TWO')]).manifests,
+  )
   expect(hasOnlyManifests(text)).toBe(true)
   expect(hasOnlyManifests(text.replace('maxAge: 1h', 'maxAge: 2h'))).toBe(true)
+
   for (const [old, fresh] of [
     ['  name: ONE\n', '  name: ONE # important\n'],
     ['  name: ONE\n', '  name: ONE\n  account: billing\n'],
@@ -135,7 +153,23 @@ describe('names of resources', () => {
 
   test('are valid and unique', () => {
     const long = 'A'.repeat(300)
-    const names = ['A', 'a', 'a-b', 'a_b', 'A B', '_', '$', 'ü', '-a-', 'a_', long, `${long}b`, `${long}c`, '😀']
+    const names = [
+      'A',
+      'a',
+      'a-b',
+      'a_b',
+      'A B',
+      '_',
+      '$',
+      'ü',
+      '-a-',
+      'a_',
+      long,
+      `${long}b`,
+      `${long}c`,
+      '😀',
+    ]
+
     for (const prefix of ['', 'orders.', `${'x'.repeat(253)}.`]) {
       const found = [...resourceNames(names, prefix).values()]
       expect(found.filter((name) => !VALID.test(name) || name.length > 253)).toEqual([])

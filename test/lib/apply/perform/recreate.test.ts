@@ -11,12 +11,15 @@ import {startServer} from '../../../support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const client = await connectTo(url)
-const connection = await openConnection(resolveSettings({server: url}, {}), {warn: () => {}, lost: () => {}})
+const connection = await openConnection(resolveSettings({server: url}, {}), {
+  warn: () => {},
+  lost: () => {},
+})
 atEnd(() => closeConnection(connection, 1000))
 
 /**
- * An API that refuses some requests after the stream S was deleted. Its timeout only limits their repetition.
- * `meanwhile` is called during each rehearsal.
+ * An API that refuses some requests after the stream S was deleted. Its timeout only limits their
+ * repetition. `meanwhile` is called during each rehearsal.
  */
 class RefusingApi extends JetStreamApi {
   isDeleted = false
@@ -57,17 +60,21 @@ async function recreate({
   await client.createStream('S', {description: 'by hand', max_msgs: 100})
   for (const name of ['C', 'D']) await putConsumer(name)
   await client.storeNumbers('s.a', 5)
+
   const api = Object.assign(new RefusingApi(connection, {timeout: 100}), hooks)
   const consumers = new Map([['C', {config: consumer}]])
   const changes = await planChanges(api, new Map([['S', {config: stream, consumers}]]), {})
   await planned?.()
+
   const outcomes = await applyPlanned(api, changes)
   return outcomes.find(({change}) => change.action === 'recreate')!
 }
 
 const limitsOf = async () => {
   const {consumers} = await client.api('CONSUMER.LIST.S')
-  return Object.fromEntries(consumers.map(({name, config}: {name: string; config: Json}) => [name, config.max_deliver]))
+  return Object.fromEntries(
+    consumers.map(({name, config}: {name: string; config: Json}) => [name, config.max_deliver]),
+  )
 }
 
 test('restores the old configuration and all consumers if the new one is refused after the deletion', async () => {
@@ -79,6 +86,7 @@ test('restores the old configuration and all consumers if the new one is refused
     error:
       'could not be created again, and has its old configuration without 5 messages and the positions of 2 consumers: refused',
   })
+
   const {config, state} = await client.api('STREAM.INFO.S')
   expect(config).toMatchObject({storage: 'file', description: 'by hand', max_msgs: 100})
   expect(state.messages).toBe(0)
@@ -90,17 +98,27 @@ test('restores a consumer whose new configuration is refused after the deletion'
     subject === 'CONSUMER.CREATE.S.C' && (config as Json).max_deliver === 9
   const {status, error} = await recreate({refuses})
   expect(status).toBe('failed')
-  expect(error).toBe('consumer C has its old configuration, because it could not be created again: refused')
+  expect(error).toBe(
+    'consumer C has its old configuration, because it could not be created again: refused',
+  )
   expect((await client.api('STREAM.INFO.S')).config.storage).toBe('memory')
   expect(await limitsOf()).toEqual({C: 7, D: 7})
 })
 
 test('returns a file for apply if nothing can be restored', async () => {
-  const {error, deleted} = await recreate({refuses: (subject) => /^(STREAM|CONSUMER)/.test(subject)})
-  expect(error).toContain('deleted, with 5 messages and the positions of 2 consumers, and could not be created again')
+  const {error, deleted} = await recreate({
+    refuses: (subject) => /^(STREAM|CONSUMER)/.test(subject),
+  })
+  expect(error).toContain(
+    'deleted, with 5 messages and the positions of 2 consumers, and could not be created again',
+  )
+
   const applied = await nats('apply -f - --yes', {stdin: JSON.stringify(deleted)})
   expect(applied).toMatchObject({code: 0, stderr: ''})
-  expect((await client.api('STREAM.INFO.S')).config).toMatchObject({storage: 'file', description: 'by hand'})
+  expect((await client.api('STREAM.INFO.S')).config).toMatchObject({
+    storage: 'file',
+    description: 'by hand',
+  })
   expect(await limitsOf()).toEqual({C: 7, D: 7})
 })
 
@@ -111,10 +129,25 @@ describe('deletes nothing if somebody else changes', () => {
   const editC = () => putConsumer('C', {max_deliver: 8})
 
   test.each<[string, Options, string, Json]>([
-    ['the number of consumers after the plan', {planned: addConsumer}, GOT_CONSUMERS, {C: 7, D: 7, NEW: 7}],
-    ['the number of consumers during the check', {meanwhile: addConsumer}, GOT_CONSUMERS, {C: 7, D: 7, NEW: 7}],
+    [
+      'the number of consumers after the plan',
+      {planned: addConsumer},
+      GOT_CONSUMERS,
+      {C: 7, D: 7, NEW: 7},
+    ],
+    [
+      'the number of consumers during the check',
+      {meanwhile: addConsumer},
+      GOT_CONSUMERS,
+      {C: 7, D: 7, NEW: 7},
+    ],
     ['a consumer in the files', {planned: editC}, C_CHANGED, {C: 8, D: 7}],
-    ['a consumer in the files by deleting it', {planned: () => client.api('CONSUMER.DELETE.S.C')}, C_CHANGED, {D: 7}],
+    [
+      'a consumer in the files by deleting it',
+      {planned: () => client.api('CONSUMER.DELETE.S.C')},
+      C_CHANGED,
+      {D: 7},
+    ],
     [
       'another consumer during the check',
       {meanwhile: () => putConsumer('D', {max_deliver: 8})},

@@ -31,7 +31,11 @@ const NOISE = [...' "\'!&*{}[]%@`|>#:,?$\\\t', ': ', '- ', ' #', '!!', 'more', S
 test('no error contains a value, even if special characters surround the value', async () => {
   const random = seeded(1)
   const noise = () =>
-    Array.from({length: Math.floor(random() * 4)}, () => NOISE[Math.floor(random() * NOISE.length)]).join('')
+    Array.from(
+      {length: Math.floor(random() * 4)},
+      () => NOISE[Math.floor(random() * NOISE.length)],
+    ).join('')
+
   const leaks: string[] = []
   let errors = 0
   for (let i = 0; i < 1500; i++) {
@@ -42,14 +46,19 @@ test('no error contains a value, even if special characters surround the value',
       if (error.message.includes(SECRET.slice(1))) leaks.push(`${value}: ${error.message}`)
     })
   }
+
   expect(leaks).toEqual([])
   expect(errors).toBeGreaterThan(200)
 })
 
 describe('with a server', async () => {
   const {url} = await startServer({jetstream: true})
-  const connection = await openConnection(resolveSettings({server: url}, {}, undefined, '0'), {warn() {}, lost() {}})
+  const connection = await openConnection(resolveSettings({server: url}, {}, undefined, '0'), {
+    warn() {},
+    lost() {},
+  })
   atEnd(() => closeConnection(connection))
+
   const api = new JetStreamApi(connection, {timeout: 5000})
   const plan = async (text: string) => planChanges(api, await read(text), {})
   const apply = async (text: string) => applyPlanned(api, await plan(text))
@@ -61,8 +70,11 @@ describe('with a server', async () => {
     const plans = [await plan(old)]
     await apply(old)
     plans.push(await plan('buckets: [{name: PLAN, keys: {a: changed, b: {env: SECRET}}}]'))
+
     expect(
-      plans.map((changes) => changes.map((change) => [change.kind === 'key' && change.key, change.action])),
+      plans.map((changes) =>
+        changes.map((change) => [change.kind === 'key' && change.key, change.action]),
+      ),
     ).toEqual([
       [
         [false, 'create'],
@@ -74,8 +86,13 @@ describe('with a server', async () => {
         ['b', 'update'],
       ],
     ])
+
     for (const changes of plans) {
-      const shown = [renderMarkdown(changes), ...changes.map(renderChange), toJson(changes.map(toRecord))].join()
+      const shown = [
+        renderMarkdown(changes),
+        ...changes.map(renderChange),
+        toJson(changes.map(toRecord)),
+      ].join()
       expect(shown).toContain('PLAN')
       expect(shown).not.toContain(SECRET)
       expect(shown).not.toContain('changed')
@@ -89,16 +106,20 @@ describe('with a server', async () => {
     const changes = await plan('buckets: [{name: RACE, keys: {old: two, gone: two, fresh: two}}]')
     for (const key of ['old', 'fresh']) await putValue(bucket, key, Buffer.from('theirs'))
     const outcomes = await applyPlanned(api, changes)
-    expect(outcomes.map(({change, ...outcome}) => [change.kind === 'key' && change.key, outcome])).toEqual([
+
+    expect(
+      outcomes.map(({change, ...outcome}) => [change.kind === 'key' && change.key, outcome]),
+    ).toEqual([
       ['fresh', {status: 'failed', error: 'it was created meanwhile', isTemporary: true}],
       ['gone', {status: 'done'}],
       ['old', {status: 'failed', error: 'it was changed meanwhile', isTemporary: true}],
     ])
-    expect([await storedIn('RACE', 'old'), await storedIn('RACE', 'fresh'), await storedIn('RACE', 'gone')]).toEqual([
-      'theirs',
-      'theirs',
-      'two',
-    ])
+
+    expect([
+      await storedIn('RACE', 'old'),
+      await storedIn('RACE', 'fresh'),
+      await storedIn('RACE', 'gone'),
+    ]).toEqual(['theirs', 'theirs', 'two'])
   })
 
   test('thousands of keys are compared, also among many others', async () => {

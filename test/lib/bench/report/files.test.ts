@@ -3,7 +3,13 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../src/lib/bench/report/figures.ts'
 import {openReports, toCsv, toHgrm} from '../../../../src/lib/bench/report/files.ts'
-import {createLatency, createResult, createRun, tail, totals} from '../../../support/fixtures/bench-results.ts'
+import {
+  createLatency,
+  createResult,
+  createRun,
+  tail,
+  totals,
+} from '../../../support/fixtures/bench-results.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 
 const cellsOf = (csv: string) =>
@@ -15,7 +21,9 @@ const cellsOf = (csv: string) =>
 describe('CSV', () => {
   test('has the columns of the Go client, and rows for each client and the total', () => {
     const csv = toCsv([
-      createResult('sub', [createRun([{role: 'subscriber'}, {role: 'subscriber', messages: 500, seconds: 0.5}])]),
+      createResult('sub', [
+        createRun([{role: 'subscriber'}, {role: 'subscriber', messages: 500, seconds: 0.5}]),
+      ]),
     ])
     expect(csv).toBe(
       `#RunID,ClientID,MsgCount,MsgBytes,MsgsPerSec,BytesPerSec,DurationSecs
@@ -28,12 +36,16 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
 
   test('contains latencies in microseconds', () => {
     const csv = toCsv([
-      createResult('service request', [createRun([{role: 'requester', messages: 5, latency: createLatency([1])}])]),
+      createResult('service request', [
+        createRun([{role: 'requester', messages: 5, latency: createLatency([1])}]),
+      ]),
     ])
+
     const [head, client] = cellsOf(csv)
     expect(head!.slice(7).join()).toBe(
       'MinLatencyMicroSecs,AvgLatencyMicroSecs,MaxLatencyMicroSecs,P50LatencyMicroSecs,P90LatencyMicroSecs,P99LatencyMicroSecs,P99.9LatencyMicroSecs,StdDevLatencyMicroSecs',
     )
+
     // The Go client would count each request twice.
     expect(client!.slice(0, 3)).toEqual(['RUN', 'P0', '5'])
     expect(client).toHaveLength(15)
@@ -41,18 +53,26 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
   })
 
   test('distinguishes publishers, subscribers and runs', () => {
-    const clients = [{role: 'publisher' as const, latency: tail(10, 1)}, {role: 'subscriber' as const}]
+    const clients = [
+      {role: 'publisher' as const, latency: tail(10, 1)},
+      {role: 'subscriber' as const},
+    ]
     const run = createRun(clients, {publishers: totals({messages: 7})})
     const rows = cellsOf(toCsv([createResult('pubsub', [run, run], {name: 'mix'})])).slice(1)
+
     expect(rows.map(([id, client]) => `${id} ${client}`)).toEqual(
-      [1, 2].flatMap((n) => ['P0', 'S0', 'publishers', 'total'].map((client) => `RUN-mix-${n} ${client}`)),
+      [1, 2].flatMap((n) =>
+        ['P0', 'S0', 'publishers', 'total'].map((client) => `RUN-mix-${n} ${client}`),
+      ),
     )
     expect(rows[2]![2]).toBe('7')
     expect(rows[1]!.slice(7)).toEqual(Array(8).fill(''))
   })
 
   test('quotes a name with a comma', () => {
-    expect(toCsv([createResult('pub', undefined, {name: 'a,"b"'})])).toContain('\n"RUN-a,""b""",P0,')
+    expect(toCsv([createResult('pub', undefined, {name: 'a,"b"'})])).toContain(
+      '\n"RUN-a,""b""",P0,',
+    )
   })
 })
 
@@ -64,9 +84,12 @@ describe('the percentile distribution', () => {
         [tail(1000, 1), tail(500, 2)].map((latency) => createRun([{latency}])),
       ),
     ])!
+
     const [head, empty, ...lines] = text.split('\n')
     expect([head, empty]).toEqual(['       Value     Percentile TotalCount 1/(1-Percentile)', ''])
-    const rows = lines.filter((line) => /^ +\d/.test(line)).map((line) => line.trim().split(/ +/).map(Number))
+    const rows = lines
+      .filter((line) => /^ +\d/.test(line))
+      .map((line) => line.trim().split(/ +/).map(Number))
     expect(rows[0]).toEqual([expect.closeTo(500, -1), 0, 1, 1])
     expect(rows.at(-1)).toEqual([expect.any(Number), 1, 1500])
     expect(text).toMatch(/#\[Mean {4}= .*\n#\[Max .*Total count {4}= +1500\]\n/)
@@ -96,6 +119,7 @@ describe('files', () => {
     ]
     writeFileSync(join(folder, 'real.csv'), 'old')
     symlinkSync('real.csv', csv)
+
     const reports = openReports({csv, hgrm, html}, () => {})
     expect(readdirSync(folder).sort()).toEqual(['a.csv', 'real.csv'])
     expect(readFileSync(csv, 'utf8')).toBe('old')
@@ -122,12 +146,17 @@ describe('files', () => {
     mkdirSync(join(folder, 'sub'))
     writeFileSync(join(folder, 'file'), '')
     symlinkSync('file', join(folder, 'link'))
+
     const at = (name: string) => join(folder, name)
     expect(() => openReports({csv: at('no/a.csv')}, () => {})).toThrow(
       /^--csv: cannot write ".*\/no\/a.csv": folder ".*\/no" does not exist$/,
     )
-    expect(() => openReports({html: at('sub')}, () => {})).toThrow(/^--html: cannot write .*: it is a folder$/)
-    expect(() => openReports({html: `${at('new')}/`}, () => {})).toThrow(/^--html: cannot write .*: it is a folder$/)
+    expect(() => openReports({html: at('sub')}, () => {})).toThrow(
+      /^--html: cannot write .*: it is a folder$/,
+    )
+    expect(() => openReports({html: `${at('new')}/`}, () => {})).toThrow(
+      /^--html: cannot write .*: it is a folder$/,
+    )
     expect(() => openReports({hgrm: at('file/a.hgrm')}, () => {})).toThrow(
       /^--hgrm: cannot write .*: (folder .* does not exist|".*" is not a folder)/,
     )
@@ -143,6 +172,7 @@ describe('files', () => {
     const reports = openReports({csv: join(folder, 'a.csv')}, () => {})
     mkdirSync(join(folder, 'a.csv'))
     const whole = {figures: 1}
+
     await expect(reports.write(results(), whole)).rejects.toMatchObject({
       message: expect.stringMatching(/^--csv: cannot write ".*a.csv": /),
       exitCode: 1,

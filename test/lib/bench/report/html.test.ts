@@ -4,21 +4,39 @@ import {pathToFileURL} from 'node:url'
 import type {Page} from 'playwright-core'
 import {describe, expect, test} from 'vitest'
 import {labelled} from '../../../../src/lib/bench/report/figures.ts'
-import {linearAxis, logAxis, percentileAxis, short, timeAxis} from '../../../../src/lib/bench/report/html/chart.ts'
+import {
+  linearAxis,
+  logAxis,
+  percentileAxis,
+  short,
+  timeAxis,
+} from '../../../../src/lib/bench/report/html/chart.ts'
 import {listRates} from '../../../../src/lib/bench/report/html/charts.ts'
 import {html} from '../../../../src/lib/bench/report/html/markup.ts'
 import {toHtml} from '../../../../src/lib/bench/report/html/page.ts'
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
-import {createLatency, createResult, createRun, tail} from '../../../support/fixtures/bench-results.ts'
+import {
+  createLatency,
+  createResult,
+  createRun,
+  tail,
+} from '../../../support/fixtures/bench-results.ts'
 import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
 import {findChromium, NO_CHROMIUM, startBrowser} from '../../../support/tools/chromium.ts'
 
 const EVIL = `</script></style></pre><img src=x onerror=alert(1)>"'&\u202e\u0007`
 
 const two = (median: number) =>
-  [1, 2].map((n) => ({role: 'requester' as const, messages: 1000 * n, seconds: 2, latency: tail(1000, median)}))
+  [1, 2].map((n) => ({
+    role: 'requester' as const,
+    messages: 1000 * n,
+    seconds: 2,
+    latency: tail(1000, median),
+  }))
 const measured = (kind: 'service request' | 'js pub sync' = 'service request') =>
-  createResult(kind, [createRun(two(1)), createRun(two(2)), createRun(two(3))], {plan: {rate: 2000}})
+  createResult(kind, [createRun(two(1)), createRun(two(2)), createRun(two(3))], {
+    plan: {rate: 2000},
+  })
 
 /** A result with hostile markup in every text that other users or machines can set. */
 function evil(): BenchmarkResult {
@@ -30,16 +48,27 @@ function evil(): BenchmarkResult {
     timed: EVIL,
     warnings: [EVIL],
   })
+
   const texts = <T extends object>(value: T): T =>
     Object.fromEntries(
-      Object.entries(value).map(([name, member]) => [name, typeof member === 'string' ? EVIL : member]),
+      Object.entries(value).map(([name, member]) => [
+        name,
+        typeof member === 'string' ? EVIL : member,
+      ]),
     ) as T
+
   return {
     ...result,
     environment: texts(result.environment),
     server: {...texts(result.server), cluster: EVIL},
     stream: {name: EVIL, subjects: [EVIL]},
-    plan: {...result.plan, subject: EVIL, payload: EVIL, stream: {name: EVIL}, consumer: {name: EVIL, filter: [EVIL]}},
+    plan: {
+      ...result.plan,
+      subject: EVIL,
+      payload: EVIL,
+      stream: {name: EVIL},
+      consumer: {name: EVIL, filter: [EVIL]},
+    },
     agents: [
       {
         host: EVIL,
@@ -61,10 +90,12 @@ describe('markup', () => {
       plan: {stream: {name: 'S', create: true, maxBytes: 1024 ** 3}},
       warnings: ['own'],
     })
+
     const page = toHtml(labelled([result]))
     expect(page).toContain('<pre>nats bench js pub sync x --create</pre>')
     expect(page).toContain('<span>max-bytes</span>1.0 GiB<')
     expect(page).toContain('<li>own</li>')
+
     const comparison = toHtml(labelled([result, result]), ['b ran elsewhere than a'])
     expect(comparison).toContain('<li>b ran elsewhere than a</li>')
     expect(comparison).not.toContain('<li>result 1: own</li>')
@@ -72,7 +103,11 @@ describe('markup', () => {
 
   test('escapes values once, and shows invisible characters', () => {
     const text = `<a href="x">'&`
-    expect(String(html`<p title="${text}">${html`<b>${text}</b>`}${[1, undefined, false, '\u202e']}</p>`)).toBe(
+    expect(
+      String(
+        html`<p title="${text}">${html`<b>${text}</b>`}${[1, undefined, false, '\u202e']}</p>`,
+      ),
+    ).toBe(
       `<p title="&lt;a href=&quot;x&quot;&gt;&#39;&amp;"><b>&lt;a href=&quot;x&quot;&gt;&#39;&amp;</b>1\\u202e</p>`,
     )
   })
@@ -86,7 +121,8 @@ describe('markup', () => {
 
   test('contains the results as JSON', () => {
     const results = [evil(), measured()]
-    const data = (page: string) => JSON.parse(Buffer.from(/base64,([^"]+)"/.exec(page)![1]!, 'base64').toString())
+    const data = (page: string) =>
+      JSON.parse(Buffer.from(/base64,([^"]+)"/.exec(page)![1]!, 'base64').toString())
     expect(data(toHtml(labelled(results)))).toEqual(JSON.parse(JSON.stringify(results)))
     expect(data(toHtml(labelled([results[1]!]))).rate).toEqual(results[1]!.rate)
   })
@@ -115,10 +151,9 @@ describe('axes', () => {
 
 describe('the rate over time', () => {
   const of = (messages: number[], seconds: number) =>
-    listRates({...createRun([{}]), seconds, timeline: {interval_ms: 100, messages}}).map(([x, y]) => [
-      Number(x.toFixed(3)),
-      Math.round(y),
-    ])
+    listRates({...createRun([{}]), seconds, timeline: {interval_ms: 100, messages}}).map(
+      ([x, y]) => [Number(x.toFixed(3)), Math.round(y)],
+    )
 
   test('is the mean of each interval; the last one ends with the run', () => {
     expect(of([0, 10, 30, 35], 0.25)).toEqual([
@@ -153,8 +188,11 @@ describe('the rate over time', () => {
 
 test('a page can show runs without messages', () => {
   const empty = createResult('sub', [
-    createRun([{messages: 0, seconds: 0, rate: 0, byte_rate: 0}], {timeline: {interval_ms: 100, messages: []}}),
+    createRun([{messages: 0, seconds: 0, rate: 0, byte_rate: 0}], {
+      timeline: {interval_ms: 100, messages: []},
+    }),
   ])
+
   const page = toHtml(labelled([empty]))
   expect(page).toContain('The runs were too short')
   expect(page).not.toMatch(/NaN|Infinity|undefined/)
@@ -182,6 +220,7 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
     page.on('request', (request) => {
       if (!request.url().startsWith('file:')) problems.push(request.url())
     })
+
     const file = join(temporaryFolder(), 'report.html')
     writeFileSync(file, toHtml(labelled(results)))
     await page.goto(pathToFileURL(file).href)
@@ -193,7 +232,11 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
     async (name) => {
       const {page, problems} = await open(pages[name]!)
       const charts = await page.evaluate<{role: string; title: string; lines: Drawn[]}[]>(CHARTS)
-      expect(charts.map(({title}) => title)).toEqual(['Messages per second over time', 'Latency by percentile'])
+      expect(charts.map(({title}) => title)).toEqual([
+        'Messages per second over time',
+        'Latency by percentile',
+      ])
+
       for (const {role, lines} of charts) {
         expect(role).toBe('img')
         expect(lines.length).toBeGreaterThan(0)
@@ -203,13 +246,19 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
           expect(color).toMatch(/^rgb/)
         }
       }
-      await page.evaluate("document.querySelectorAll('details').forEach((details) => { details.open = true })")
+
+      await page.evaluate(
+        "document.querySelectorAll('details').forEach((details) => { details.open = true })",
+      )
+
       for (const width of [320, 768, 1280]) {
         await page.setViewportSize({width, height: 800})
-        const overflow = 'document.documentElement.scrollWidth - document.documentElement.clientWidth'
+        const overflow =
+          'document.documentElement.scrollWidth - document.documentElement.clientWidth'
         expect(await page.evaluate(overflow), `${width} px`).toBe(0)
         expect(await page.evaluate(SMALLEST_TEXT), `${width} px`).toBeGreaterThan(9)
       }
+
       expect(problems).toEqual([])
     },
   )
@@ -220,9 +269,13 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
     for (const scheme of ['light', 'dark'] as const) {
       await page.emulateMedia({colorScheme: scheme})
       grounds.push(await page.evaluate('getComputedStyle(document.body).backgroundColor'))
-      for (const selector of 'h1|.eyebrow|.facts span|.tile .name|.warn li|.warn h2|a|td|thead th'.split('|'))
+      for (const selector of 'h1|.eyebrow|.facts span|.tile .name|.warn li|.warn h2|a|td|thead th'.split(
+        '|',
+      )) {
         expect(await contrast(page, selector), `${selector}, ${scheme}`).toBeGreaterThanOrEqual(4.5)
+      }
     }
+
     expect(grounds[0]).not.toBe(grounds[1])
   })
 
@@ -234,6 +287,7 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
     await chart.locator('.catch').nth(40).hover({force: true})
     expect(await tip.count()).toBe(1)
     expect(await tip.locator('.head').textContent()).toMatch(/^P\d/)
+
     const value = expect.stringMatching(/^[\d.]+(µs|ms|s)$/)
     expect(await tip.locator('.value').allTextContents()).toEqual([value, value])
   })
@@ -242,7 +296,8 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
 /** A line of a chart: its corners, length and colour. */
 type Drawn = {points: number; length: number; color: string}
 
-const SHOWN = "[...document.querySelectorAll('svg')].filter((svg) => svg.getBoundingClientRect().width > 0)"
+const SHOWN =
+  "[...document.querySelectorAll('svg')].filter((svg) => svg.getBoundingClientRect().width > 0)"
 const CHARTS = `${SHOWN}.map((svg) => ({
   role: svg.getAttribute('role'),
   title: svg.querySelector('title').textContent,
@@ -263,6 +318,7 @@ async function contrast(page: Page, selector: string): Promise<number> {
     while (getComputedStyle(ground).backgroundColor === 'rgba(0, 0, 0, 0)') ground = ground.parentElement
     return [getComputedStyle(element).color, getComputedStyle(ground).backgroundColor]
   })()`)
+
   const [darker, brighter] = colors.map(luminance).sort((a, b) => a - b)
   return (brighter! + 0.05) / (darker! + 0.05)
 }

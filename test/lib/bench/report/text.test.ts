@@ -1,9 +1,19 @@
 import {describe, expect, test} from 'vitest'
-import {renderDistribution, renderLines, renderResult} from '../../../../src/lib/bench/report/text.ts'
+import {
+  renderDistribution,
+  renderLines,
+  renderResult,
+} from '../../../../src/lib/bench/report/text.ts'
 import type {BenchmarkResult} from '../../../../src/lib/bench/result.ts'
 import type {Text} from '../../../../src/lib/output/sanitize.ts'
 import {Span} from '../../../../src/lib/output/sanitize.ts'
-import {createLatency, createResult, createRun, tail, totals} from '../../../support/fixtures/bench-results.ts'
+import {
+  createLatency,
+  createResult,
+  createRun,
+  tail,
+  totals,
+} from '../../../support/fixtures/bench-results.ts'
 
 const linesOf = ({plan, runs}: BenchmarkResult) => String(renderLines(plan, runs[0]!))
 const on = (columns: number, text: Text) =>
@@ -11,9 +21,9 @@ const on = (columns: number, text: Text) =>
 
 describe('the lines of the Go client', () => {
   test('one client has one line', () => {
-    expect(linesOf(createResult('sub', [createRun([{role: 'subscriber', messages: 749_226}])]))).toBe(
-      '\nNATS Core NATS subscriber stats: 749,226 msgs/sec ~ 92 MiB/sec\n',
-    )
+    expect(
+      linesOf(createResult('sub', [createRun([{role: 'subscriber', messages: 749_226}])])),
+    ).toBe('\nNATS Core NATS subscriber stats: 749,226 msgs/sec ~ 92 MiB/sec\n')
   })
 
   test('latencies have up to two decimals', () => {
@@ -35,11 +45,24 @@ describe('the lines of the Go client', () => {
   test('terminals show latencies only in the chart', () => {
     const latency = createLatency([489_160])
     const {plan, runs} = createResult('pub', [createRun([{latency}], {latency})])
-    expect(on(80, renderLines(plan, runs[0]!))).toBe('\nCore NATS publisher stats: 1,000 msgs/sec ~ 125 KiB/sec\n')
+    expect(on(80, renderLines(plan, runs[0]!))).toBe(
+      '\nCore NATS publisher stats: 1,000 msgs/sec ~ 125 KiB/sec\n',
+    )
   })
 
   test('several clients have a line each, and totals', () => {
-    const latency = {...createLatency([1]), min: 1, mean: 2, max: 5, stddev: 3, p50: 4, p90: 5, p99: 5, p999: 5}
+    const latency = {
+      ...createLatency([1]),
+      min: 1,
+      mean: 2,
+      max: 5,
+      stddev: 3,
+      p50: 4,
+      p90: 5,
+      p99: 5,
+      p999: 5,
+    }
+
     const clients = [4, 3, 3].map((messages, i) => ({messages, seconds: [0.5, 0.4, 0.6][i]!}))
     const [, ...lines] = linesOf(createResult('pub', [createRun(clients, {latency})])).split('\n')
     expect(lines).toEqual([
@@ -55,8 +78,12 @@ describe('the lines of the Go client', () => {
   })
 
   test('publishers and subscribers have separate lines', () => {
-    const clients = [{role: 'publisher' as const}, {role: 'subscriber' as const, messages: 900, lost: 100}]
+    const clients = [
+      {role: 'publisher' as const},
+      {role: 'subscriber' as const, messages: 900, lost: 100},
+    ]
     const run = createRun(clients, {publishers: totals(), ...totals({messages: 900, lost: 100})})
+
     expect(linesOf(createResult('pubsub', [run])).split('\n')).toEqual([
       '',
       'NATS Core NATS publisher stats: 1,000 msgs/sec ~ 125 KiB/sec',
@@ -67,7 +94,9 @@ describe('the lines of the Go client', () => {
   })
 
   test('only the first 100 clients have a line', () => {
-    const lines = linesOf(createResult('pub', [createRun(Array(1000).fill({messages: 1}))])).split('\n')
+    const lines = linesOf(createResult('pub', [createRun(Array(1000).fill({messages: 1}))])).split(
+      '\n',
+    )
     expect(lines).toHaveLength(106)
     expect(lines).toContain('  … and 900 clients more')
   })
@@ -77,7 +106,14 @@ describe('a result', () => {
   test('shows faults only if there are any', () => {
     expect(String(renderResult(createResult('sub')))).not.toMatch(/Lost|Errors|Retries/)
     const errors = Array.from({length: 7}, (_, i) => ({message: `fault ${i}`, count: 7 - i}))
-    const run = createRun([{}], {errors: 28, error_messages: errors, retries: 2000, reconnects: 1, interrupted: true})
+    const run = createRun([{}], {
+      errors: 28,
+      error_messages: errors,
+      retries: 2000,
+      reconnects: 1,
+      interrupted: true,
+    })
+
     const text = String(renderResult(createResult('js pub async', [run], {plan: {rate: 2000}})))
     expect(text).toContain(`
     Target Rate: 2,000 msgs/sec
@@ -97,17 +133,25 @@ describe('a result', () => {
   })
 
   test('compares the target rate with the publishers', () => {
-    const clients = [{role: 'publisher' as const}, {role: 'subscriber' as const}, {role: 'subscriber' as const}]
+    const clients = [
+      {role: 'publisher' as const},
+      {role: 'subscriber' as const},
+      {role: 'subscriber' as const},
+    ]
+
     const run = createRun(clients, {publishers: totals(), ...totals({messages: 2000})})
     const text = String(renderResult(createResult('pubsub', [run], {plan: {rate: 1000}})))
     expect(text).toContain('Achieved Rate: 1,000 msgs/sec (100.0%)')
   })
 
   test('shows the run with the median rate, and a table of all runs', () => {
-    const runs = [300, 100, 200].map((messages) => createRun([{messages, latency: tail(1000, messages / 100)}]))
+    const runs = [300, 100, 200].map((messages) =>
+      createRun([{messages, latency: tail(1000, messages / 100)}]),
+    )
     const text = String(renderResult(createResult('service request', runs)))
     expect(text).toContain('NATS Core NATS service requester stats: 200 msgs/sec')
     expect(text).toContain('Run 3 of 3, with the median rate.')
+
     const rows = text.split('\n').filter((line) => line.startsWith('│'))
     const cells = rows.map((line) =>
       line
@@ -115,6 +159,7 @@ describe('a result', () => {
         .slice(1, 3)
         .map((cell) => cell.trim()),
     )
+
     expect(cells.slice(1)).toEqual([
       ['Run', 'Messages/s'],
       ['1', '300'],
@@ -146,13 +191,17 @@ describe('the distribution', () => {
     const lines = on(columns, renderDistribution(tail(20_000, 3)))
       .split('\n')
       .slice(1)
-    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(Math.min(columns, 100))
+    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(
+      Math.min(columns, 100),
+    )
     expect(lines.filter((line) => line.includes('●'))).toHaveLength(8)
   })
 
   test('omits percentiles with too few samples', () => {
     const names = (count: number) =>
-      [...on(80, renderDistribution(tail(count, 1))).matchAll(/^ +(min|max|P[\d.]+) /gm)].map((match) => match[1])
+      [...on(80, renderDistribution(tail(count, 1))).matchAll(/^ +(min|max|P[\d.]+) /gm)].map(
+        (match) => match[1],
+      )
     expect(names(1)).toEqual(['min', 'P50', 'max'])
     expect(names(999)).toEqual(['min', 'P50', 'P75', 'P90', 'P99', 'max'])
     expect(names(10_000)).toEqual(['min', 'P50', 'P75', 'P90', 'P99', 'P99.9', 'P99.99', 'max'])

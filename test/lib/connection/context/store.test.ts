@@ -42,7 +42,9 @@ const put = (name: string, text: string) => {
   writeFileSync(saved(name), text)
 }
 
-/** The file that the Go client writes for `context add one --server … --description 'first one'`. */
+/**
+ * The file that the Go client writes for `context add one --server … --description 'first one'`.
+ */
 const referenceFile = `{
   "description": "first one",
   "url": "nats://127.0.0.1:14222",
@@ -145,7 +147,10 @@ describe('files', () => {
 describe('reading', () => {
   test.each([
     ['{bad', 'not JSON: line 1, column 2: unexpected "b"'],
-    ['{\n  "url": "x",\n  "user": "y"\n  "password": "secret"\n}', 'not JSON: line 4, column 3: unexpected "\\""'],
+    [
+      '{\n  "url": "x",\n  "user": "y"\n  "password": "secret"\n}',
+      'not JSON: line 4, column 3: unexpected "\\""',
+    ],
     ['{\n  "url": "x",\n}', 'not JSON: line 3, column 1: remove the comma before the }'],
     ['', 'not JSON: line 1, column 1: the text ends too early'],
     ['{"a": [1, 2', 'not JSON: line 1, column 12: the text ends too early'],
@@ -155,7 +160,10 @@ describe('reading', () => {
     ['null', 'not a JSON object'],
     ['{\n  "user": "u",\n  "url": 4222\n}', 'line 3: "url" must be text'],
     ['{"tls_first": "yes"}', 'line 1: "tls_first" must be true or false'],
-    ['{"windows_ca_certs_match": [1]}', 'line 1: "windows_ca_certs_match" must be a list of texts, or null'],
+    [
+      '{"windows_ca_certs_match": [1]}',
+      'line 1: "windows_ca_certs_match" must be a list of texts, or null',
+    ],
   ])('the error for %j names file, line and remedy', (text, expected) => {
     put('broken', text)
     const fault = thrownBy(() => readContext('broken'))
@@ -163,7 +171,10 @@ describe('reading', () => {
     expect(fault.message).toContain(saved('broken'))
     expect(fault.message).toContain(expected)
     expect(fault.message).not.toContain('secret')
-    expect(fault).toMatchObject({exitCode: 1, hint: expect.stringContaining('nats context rm broken --force')})
+    expect(fault).toMatchObject({
+      exitCode: 1,
+      hint: expect.stringContaining('nats context rm broken --force'),
+    })
   })
 
   test('the error for an unreadable file names it', () => {
@@ -191,6 +202,7 @@ describe('reading', () => {
     put('.hidden', '{}')
     writeFileSync(join(dirname(saved('x')), 'notes.txt'), '')
     expect(contextNames()).toEqual(['broken', 'good'])
+
     const {contexts, broken} = listContexts()
     expect(contexts).toEqual([{name: 'good', path: saved('good'), context: emptyContext}])
     expect(broken.map(({name}) => name)).toEqual(['broken'])
@@ -336,7 +348,7 @@ describe('processes', () => {
   /** Runs a script against the store in another process. */
   function child(script: string): Promise<number | null> {
     const bundle = join(home, 'store.mjs')
-    if (!existsSync(bundle))
+    if (!existsSync(bundle)) {
       buildSync({
         entryPoints: ['src/lib/connection/context/store.ts'],
         bundle: true,
@@ -344,12 +356,14 @@ describe('processes', () => {
         format: 'esm',
         outfile: bundle,
       })
+    }
+
     const program = `const {updateContext, selectContext} = await import(${JSON.stringify(bundle)}); ${script}`
     return new Promise((resolve) => {
-      spawn(process.execPath, ['--input-type=module', '-e', program], {env: {HOME: home}, stdio: 'inherit'}).on(
-        'close',
-        resolve,
-      )
+      spawn(process.execPath, ['--input-type=module', '-e', program], {
+        env: {HOME: home},
+        stdio: 'inherit',
+      }).on('close', resolve)
     })
   }
 
@@ -359,17 +373,20 @@ describe('processes', () => {
         `for (let i = 0; i < 20; i++) await updateContext('one', (saved) => ({...saved, ['child${number}_' + i]: i}))`,
       ),
     )
+
     const ended = Promise.all(children)
     let running = true
     ended.finally(() => {
       running = false
     })
+
     // A reader always finds a complete file, and never fewer fields than before.
     for (let seen = 0; running; await new Promise((resolve) => setTimeout(resolve, 1))) {
       const now = existsSync(saved('one')) ? Object.keys(readContext('one')).length : 0
       expect(now).toBeGreaterThanOrEqual(seen)
       seen = now
     }
+
     expect(await ended).toEqual(Array(4).fill(0))
     const keys = Object.keys(readContext('one')).filter((key) => key.startsWith('child'))
     expect(keys.length).toBe(4 * 20)

@@ -33,13 +33,18 @@ test('a transform that keeps all tokens is reversed, and its result for a patter
   for (let round = 0; round < 500; round++) {
     const tokens = Array.from({length: 2 + below(4)}, () => `t${below(3)}`)
     const hasRest = below(2) === 0
-    const source = (hasRest ? tokens.slice(0, -1) : tokens).map((token) => (below(2) === 0 ? '*' : token))
+    const source = (hasRest ? tokens.slice(0, -1) : tokens).map((token) =>
+      below(2) === 0 ? '*' : token,
+    )
     const parts = source
       .filter((token) => token === '*')
       .map((_, i) => [`$${i + 1}`, `{{wildcard(${i + 1})}}`][below(2)])
     if (parts.length > 0) parts.splice(below(parts.length), 0, '{{partition(5,1)}}')
     const rest = hasRest ? ['>'] : []
-    const transform = {src: [...source, ...rest].join('.'), dest: ['out', ...parts.reverse(), ...rest].join('.')}
+    const transform = {
+      src: [...source, ...rest].join('.'),
+      dest: ['out', ...parts.reverse(), ...rest].join('.'),
+    }
 
     const subject = tokens.join('.')
     const stored = applyTransform(transform, subject) ?? ''

@@ -38,7 +38,10 @@ describe('the meter of an archive', () => {
     'returns the size, the digest and the uncompressed size, in pieces of %i bytes',
     (piece) => {
       const digest = `SHA-256=${createHash('sha256').update(archive).digest('base64url')}`
-      expect(measure(archive, piece)).toEqual({mark: {size: archive.length, digest}, unpacked: 300 + 2 + 300})
+      expect(measure(archive, piece)).toEqual({
+        mark: {size: archive.length, digest},
+        unpacked: 300 + 2 + 300,
+      })
     },
   )
 
@@ -53,13 +56,19 @@ describe('the meter of an archive', () => {
     )
     for (let length = 0; length < archive.length; length++) {
       if (ends.has(length) && length > identifier.length) continue
-      expect(() => measure(archive.subarray(0, length), 5), `${length} bytes`).toThrow('the archive is truncated')
+      expect(() => measure(archive.subarray(0, length), 5), `${length} bytes`).toThrow(
+        'the archive is truncated',
+      )
     }
   })
 
   test('refuses other files and damaged archives', () => {
-    expect(() => measure(Buffer.from('PK\u0003\u0004 something else'), 5)).toThrow('this is not a stream archive')
-    expect(() => measure(Buffer.concat([identifier, chunk(0x22, 1)]), 5)).toThrow('the archive is damaged')
+    expect(() => measure(Buffer.from('PK\u0003\u0004 something else'), 5)).toThrow(
+      'this is not a stream archive',
+    )
+    expect(() => measure(Buffer.concat([identifier, chunk(0x22, 1)]), 5)).toThrow(
+      'the archive is damaged',
+    )
   })
 })
 
@@ -94,6 +103,7 @@ describe('a pending backup', () => {
     const first = new PendingBackup(folder)
     writeFileSync(first.partialPath, 'one')
     await first.complete(description, () => {})
+
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'half')
     second.abandon()
@@ -109,6 +119,7 @@ describe('a pending backup', () => {
     writeFileSync(first.partialPath, 'one')
     expect(existsSync(left)).toBe(true)
     utimesSync(left, 0, 0)
+
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'two')
     await second.complete({...description, config: {name: 'SECOND'}} as BackupDescription, () => {})
@@ -126,6 +137,7 @@ describe('the description of a backup', () => {
     writeFileSync(join(folder, 'backup.json'), text)
     return () => readDescription(folder)
   }
+
   test('can be from another client, without size and digest', () => {
     expect(read('{"config":{"name":"S"},"state":{"messages":3,"last_seq":9}}')()).toMatchObject({
       config: {name: 'S'},
@@ -133,12 +145,21 @@ describe('the description of a backup', () => {
       archive: undefined,
     })
   })
-  test.each(['', '{"config":', '[]', 'null', '{}', '{"config":{}}', '{"config":{"name":3},"state":{}}'])(
-    'is damaged: %j',
-    (text) => expect(read(text)).toThrow(CliError),
-  )
+
+  test.each([
+    '',
+    '{"config":',
+    '[]',
+    'null',
+    '{}',
+    '{"config":{}}',
+    '{"config":{"name":3},"state":{}}',
+  ])('is damaged: %j', (text) => expect(read(text)).toThrow(CliError))
+
   test('is missing', () => {
-    expect(() => readDescription('/nonexistent/folder')).toThrow('no such folder: /nonexistent/folder')
+    expect(() => readDescription('/nonexistent/folder')).toThrow(
+      'no such folder: /nonexistent/folder',
+    )
     const folder = temporaryFolder()
     mkdirSync(join(folder, 'empty'))
     expect(() => readDescription(join(folder, 'empty'))).toThrow(NotFoundError)

@@ -1,7 +1,12 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import type {Export} from '../../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {applyExportFlags, exportFlags, renderExport, withExport} from '../../../../lib/auth/exports.ts'
+import {
+  applyExportFlags,
+  exportFlags,
+  renderExport,
+  withExport,
+} from '../../../../lib/auth/exports.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
 import {UsageError} from '../../../../lib/base/errors.ts'
 import {Args, examples, Flags} from '../../../../lib/flags/flags.ts'
@@ -14,10 +19,16 @@ export default class AuthAccountExportsAdd extends AccountCommand {
   static override description =
     'Other accounts receive messages of an exported stream, and send requests to an exported service.'
   static override aliases = ['new', 'a', 'n']
-  static override examples = examples('news "news.>" SHOP', 'prices "prices.get" SHOP --service --activation')
+  static override examples = examples(
+    'news "news.>" SHOP',
+    'prices "prices.get" SHOP --service --activation',
+  )
   static override args = {
     name: Args.string({required: true, description: 'Name of the export'}),
-    subject: Args.string({required: true, description: 'Subjects to export; * and > are wildcards'}),
+    subject: Args.string({
+      required: true,
+      description: 'Subjects to export; * and > are wildcards',
+    }),
     account: accountArg,
   }
   static override flags = {
@@ -32,9 +43,14 @@ export default class AuthAccountExportsAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsAdd)
-    if (flags.responses !== undefined && !flags.service)
+    if (flags.responses !== undefined && !flags.service) {
       throw new UsageError('--responses applies only to services', 'add --service')
-    const exported: Export = {name: args.name, subject: args.subject, type: flags.service ? 'service' : 'stream'}
+    }
+    const exported: Export = {
+      name: args.name,
+      subject: args.subject,
+      type: flags.service ? 'service' : 'stream',
+    }
     if (flags.responses !== undefined) exported.response_type = RESPONSES[flags.responses]
     withExport([], exported)
     applyExportFlags(exported, flags)

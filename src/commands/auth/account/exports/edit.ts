@@ -1,6 +1,12 @@
 import {changeAccount} from '../../../../lib/auth/change.ts'
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {applyExportFlags, exportFlags, findShared, renderExport, sharedArgs} from '../../../../lib/auth/exports.ts'
+import {
+  applyExportFlags,
+  exportFlags,
+  findShared,
+  renderExport,
+  sharedArgs,
+} from '../../../../lib/auth/exports.ts'
 import {operatorFlag} from '../../../../lib/auth/select.ts'
 import {examples} from '../../../../lib/flags/flags.ts'
 

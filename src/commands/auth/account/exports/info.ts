@@ -9,7 +9,9 @@ export default class AuthAccountExportsInfo extends AccountCommand {
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('"ev.>" SHOP')
   static override args = {
-    subject: Args.string({description: 'Subject of the export, or its name (default: the only one)'}),
+    subject: Args.string({
+      description: 'Subject of the export, or its name (default: the only one)',
+    }),
     account: accountArg,
   }
 

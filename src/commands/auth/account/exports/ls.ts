@@ -16,18 +16,36 @@ export default class AuthAccountExportsLs extends AccountCommand {
     const {name, claims} = account
     const {exports = []} = claims.nats
 
-    const rows = exports.map(({name = '', type, subject, token_req = false, advertise = false, ...more}) => [
-      name,
-      kindName(type),
-      subject,
-      String(token_req),
-      String(advertise),
-      more.account_token_position ?? 0,
-      Object.keys(more.revocations ?? {}).length,
-    ])
-    const head = ['Name', 'Kind', 'Subject', 'Activation Required', 'Advertised', 'Token Position', 'Revocations']
-    if (rows.length === 0) this.log('No Exports defined')
-    else this.log(renderTable(`Exports for account ${name}`, head, rows, {shorten: [2, 0], drop: [6, 5, 4]}))
+    const rows = exports.map(
+      ({name = '', type, subject, token_req = false, advertise = false, ...more}) => [
+        name,
+        kindName(type),
+        subject,
+        String(token_req),
+        String(advertise),
+        more.account_token_position ?? 0,
+        Object.keys(more.revocations ?? {}).length,
+      ],
+    )
+
+    const head = [
+      'Name',
+      'Kind',
+      'Subject',
+      'Activation Required',
+      'Advertised',
+      'Token Position',
+      'Revocations',
+    ]
+
+    if (rows.length === 0) {
+      this.log('No Exports defined')
+    } else {
+      this.log(
+        renderTable(`Exports for account ${name}`, head, rows, {shorten: [2, 0], drop: [6, 5, 4]}),
+      )
+    }
+
     return exports
   }
 }

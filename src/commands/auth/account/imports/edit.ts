@@ -30,6 +30,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
       imported = {...found}
       applyImportFlags(imported, flags)
       checkCycle(account, imported)
+
       const others = nats.imports?.filter((other) => other !== found)
       // Checks that the import does not conflict with other imports.
       withImport(others, imported)

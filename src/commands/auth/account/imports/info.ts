@@ -10,7 +10,9 @@ export default class AuthAccountImportsInfo extends AccountCommand {
   static override aliases = ['i', 'show', 'view']
   static override examples = examples('"shop.>" BUYER')
   static override args = {
-    subject: Args.string({description: 'Subject of the import in its account, or its name (default: the only one)'}),
+    subject: Args.string({
+      description: 'Subject of the import in its account, or its name (default: the only one)',
+    }),
     account: accountArg,
   }
 

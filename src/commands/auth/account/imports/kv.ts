@@ -14,8 +14,14 @@ export default class AuthAccountImportsKv extends AccountCommand {
   static override examples = examples('SETTINGS shop SHOP BUYER')
   static override args = {
     bucket: bucketArg,
-    prefix: Args.string({required: true, description: 'Prefix of the JetStream API for it, in this account'}),
-    source: Args.string({required: true, description: 'Exporting account: its name, or its public key'}),
+    prefix: Args.string({
+      required: true,
+      description: 'Prefix of the JetStream API for it, in this account',
+    }),
+    source: Args.string({
+      required: true,
+      description: 'Exporting account: its name, or its public key',
+    }),
     account: accountArg,
   }
 
@@ -23,7 +29,9 @@ export default class AuthAccountImportsKv extends AccountCommand {
     const {args, account} = await this.parseAccount(AuthAccountImportsKv)
     const {bucket, prefix} = args
     const {key, source} = findSourceAccount(account, args.source)
-    const imports = importsOfBucket(bucket, prefix, key).map((wanted) => completeImport(account, wanted, source))
+    const imports = importsOfBucket(bucket, prefix, key).map((wanted) =>
+      completeImport(account, wanted, source),
+    )
 
     await changeAccount(account, ({nats}) => {
       for (const imported of imports) nats.imports = withImport(nats.imports, imported)

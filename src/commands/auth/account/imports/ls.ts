@@ -5,7 +5,15 @@ import {NatsCommand} from '../../../../lib/command.ts'
 import {examples} from '../../../../lib/flags/flags.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
 
-const HEAD = ['Name', 'Kind', 'Source', 'Local Subject', 'Remote Subject', 'Allows Tracing', 'Sharing Connection Info']
+const HEAD = [
+  'Name',
+  'Kind',
+  'Source',
+  'Local Subject',
+  'Remote Subject',
+  'Allows Tracing',
+  'Sharing Connection Info',
+]
 
 export default class AuthAccountImportsLs extends NatsCommand {
   readonly impact = 'reads'
@@ -28,8 +36,18 @@ export default class AuthAccountImportsLs extends NatsCommand {
       one.type === 'stream' ? String(one.allow_trace ?? false) : '',
       String(one.share ?? false),
     ])
-    if (rows.length === 0) this.log('No Imports defined')
-    else this.log(renderTable(`Imports for account ${account.name}`, HEAD, rows, {shorten: [2, 3, 4, 0], drop: [6, 5]}))
+
+    if (rows.length === 0) {
+      this.log('No Imports defined')
+    } else {
+      this.log(
+        renderTable(`Imports for account ${account.name}`, HEAD, rows, {
+          shorten: [2, 3, 4, 0],
+          drop: [6, 5],
+        }),
+      )
+    }
+
     return imports
   }
 }

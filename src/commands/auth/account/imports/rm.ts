@@ -1,5 +1,11 @@
 import {AccountCommand} from '../../../../lib/auth/command.ts'
-import {findShared, kindName, localSubject, removeShared, sharedArgs} from '../../../../lib/auth/exports.ts'
+import {
+  findShared,
+  kindName,
+  localSubject,
+  removeShared,
+  sharedArgs,
+} from '../../../../lib/auth/exports.ts'
 import {operatorFlag} from '../../../../lib/auth/select.ts'
 import {confirmation, examples} from '../../../../lib/flags/flags.ts'
 

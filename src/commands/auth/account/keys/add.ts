@@ -17,7 +17,9 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   static override description =
     'Create users with it: `nats auth user add NAME ACCOUNT --key ROLE`. Everything not restricted by a flag is allowed.'
   static override aliases = ['new', 'a', 'n']
-  static override examples = examples('SHOP reader --sub-allow "orders.>" --pub-deny ">" --description "Sees orders"')
+  static override examples = examples(
+    'SHOP reader --sub-allow "orders.>" --pub-deny ">" --description "Sees orders"',
+  )
   static override args = {account: accountArg, role: Args.string({description: 'Name of the role'})}
   static override flags = {
     operator: operatorFlag,
@@ -28,8 +30,12 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
     const name = args.role ?? (await askText('Name of the role', 'ROLE'))
-    if (listRoles(account).some(({role}) => role === name))
-      throw new CliError(`account ${account.name} has a role ${name} already`, {exitCode: ExitCode.Conflict})
+    if (listRoles(account).some(({role}) => role === name)) {
+      throw new CliError(`account ${account.name} has a role ${name} already`, {
+        exitCode: ExitCode.Conflict,
+      })
+    }
+
     const key = newKey('account')
     const role: Role = {
       kind: 'user_scope',

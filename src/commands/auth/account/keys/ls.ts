@@ -18,13 +18,32 @@ export default class AuthAccountKeysLs extends AccountCommand {
 
     const rows = keys.map(({role = '', key, description = '', template}) => {
       if (!template) return [role, key, 'signs any user', '', '', '']
+
       const {subs = 0, pub, sub} = template
       const count = ({allow = [], deny = []}: Rules = {}) => allow.length + deny.length
-      return [role, key, description, subs === -1 ? 'Unlimited' : number(subs), count(pub), count(sub)]
+      return [
+        role,
+        key,
+        description,
+        subs === -1 ? 'Unlimited' : number(subs),
+        count(pub),
+        count(sub),
+      ]
     })
+
     const head = ['Role', 'Key', 'Description', 'Max Subscriptions', 'Pub Perms', 'Sub Perms']
-    if (rows.length === 0) this.log('No Scoped Signing Keys or Roles defined')
-    else this.log(renderTable('Scoped Signing Keys', head, rows, {right: [3, 4, 5], shorten: [2, 1], drop: [3]}))
+    if (rows.length === 0) {
+      this.log('No Scoped Signing Keys or Roles defined')
+    } else {
+      this.log(
+        renderTable('Scoped Signing Keys', head, rows, {
+          right: [3, 4, 5],
+          shorten: [2, 1],
+          drop: [3],
+        }),
+      )
+    }
+
     return keys
   }
 }

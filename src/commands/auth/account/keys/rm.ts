@@ -29,7 +29,9 @@ export default class AuthAccountKeysRm extends AccountCommand {
     await this.confirm(`Remove ${effect}?`, flags)
 
     await changeAccount(account, ({nats}) => {
-      nats.signing_keys = nats.signing_keys?.filter((other) => (typeof other === 'string' ? other : other.key) !== key)
+      nats.signing_keys = nats.signing_keys?.filter(
+        (other) => (typeof other === 'string' ? other : other.key) !== key,
+      )
     })
 
     this.log(`key "${key}" removed`)

@@ -40,11 +40,13 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsAdd)
-    const added = flags.config === undefined ? await mappingOf(args) : await readMappings(flags.config)
+    const added =
+      flags.config === undefined ? await mappingOf(args) : await readMappings(flags.config)
 
     const {claims} = await changeAccount(account, ({nats}) => {
-      for (const [source, targets] of Object.entries(added))
+      for (const [source, targets] of Object.entries(added)) {
         nats.mappings = withMapping(nats.mappings ?? {}, source, targets)
+      }
     })
 
     const {mappings = {}} = claims.nats
@@ -55,13 +57,25 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
 
 const readMappings = async (file: string) => parseMappings(await readText(file), shownFile(file))
 
-async function mappingOf(args: {source?: string; target?: string; weight?: string; cluster?: string}) {
+async function mappingOf(args: {
+  source?: string
+  target?: string
+  weight?: string
+  cluster?: string
+}) {
   const {weight = '100'} = args
   const cluster = args.cluster?.trim()
-  if (!isWeight(weight))
-    throw new UsageError(`WEIGHT: ${quote(weight)} is not a share in percent`, 'give a number from 1 to 100')
+  if (!isWeight(weight)) {
+    throw new UsageError(
+      `WEIGHT: ${quote(weight)} is not a share in percent`,
+      'give a number from 1 to 100',
+    )
+  }
+
   const source = args.source ?? (await askSource())
   const subject = args.target ?? (await askText('Subject to deliver to', 'TARGET'))
-  const mappings: Mappings = {[source]: [{subject, weight: Number(weight), ...(cluster ? {cluster} : {})}]}
+  const mappings: Mappings = {
+    [source]: [{subject, weight: Number(weight), ...(cluster ? {cluster} : {})}],
+  }
   return mappings
 }

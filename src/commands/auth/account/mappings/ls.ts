@@ -20,8 +20,11 @@ export default class AuthAccountMappingsLs extends AccountCommand {
       targets.map((target) => [source, target.subject, getWeight(target), target.cluster ?? '']),
     )
     const head = ['Source Subject', 'Target Subject', 'Weight', 'Cluster']
-    if (rows.length === 0) this.log('No mappings defined')
-    else this.log(renderTable(`Subject mappings for account ${name}`, head, rows, {shorten: [1, 0]}))
+    if (rows.length === 0) {
+      this.log('No mappings defined')
+    } else {
+      this.log(renderTable(`Subject mappings for account ${name}`, head, rows, {shorten: [1, 0]}))
+    }
     return mappings
   }
 }

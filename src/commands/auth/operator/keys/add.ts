@@ -28,7 +28,9 @@ export default class AuthOperatorKeysAdd extends NatsCommand {
     )
 
     this.log(publicKey)
-    this.notice('running servers do not have this key: restart them with the new operator JWT before you use it')
+    this.notice(
+      'running servers do not have this key: restart them with the new operator JWT before you use it',
+    )
     return {public_key: publicKey}
   }
 }

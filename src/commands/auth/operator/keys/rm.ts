@@ -8,7 +8,8 @@ import {counted} from '../../../../lib/output/human.ts'
 export default class AuthOperatorKeysRm extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove an operator signing key'
-  static override description = 'Servers started with the new operator JWT reject accounts signed with this key.'
+  static override description =
+    'Servers started with the new operator JWT reject accounts signed with this key.'
   static override aliases = ['delete']
   static override examples = examples('OLD $(<%= config.bin %> auth operator keys ls OLD) --force')
   static override args = {
@@ -21,7 +22,11 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     const {args, flags} = await this.parse(AuthOperatorKeysRm)
     const operator = await chooseOperator(args.name)
     const keys = operator.claims.nats.signing_keys ?? []
-    const key = findOne(keys, args.key, {noun: 'signing key', names: (one) => [one], label: (one) => one})
+    const key = findOne(keys, args.key, {
+      noun: 'signing key',
+      names: (one) => [one],
+      label: (one) => one,
+    })
     const signed = listAccounts(operator).filter(({claims}) => claims.iss === key)
     const also = signed.length > 0 ? `, which has signed ${counted(signed.length, 'account')}` : ''
     const result = {public_key: key, accounts: signed.map(({name}) => name)}
@@ -33,10 +38,11 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     })
 
     this.log(`Signing key removed: ${key}`)
-    for (const {name} of signed)
+    for (const {name} of signed) {
       this.notice(
         `account ${name} needs another signature: nats auth account edit ${name}, then nats auth account push ${name}`,
       )
+    }
     return result
   }
 }

@@ -1,10 +1,22 @@
 import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '../../../../lib/base/errors.ts'
-import {count, duration, examples, Flags, filterFlag, withFallbacks} from '../../../../lib/flags/flags.ts'
+import {
+  count,
+  duration,
+  examples,
+  Flags,
+  filterFlag,
+  withFallbacks,
+} from '../../../../lib/flags/flags.ts'
 import {tryJson} from '../../../../lib/jetstream/api.ts'
 import {dateTime, goDuration, number} from '../../../../lib/output/human.ts'
 import {renderTable} from '../../../../lib/output/table.ts'
-import {interval, nameApiRequest, RequestCounts, WatchCommand} from '../../../../lib/server/watch.ts'
+import {
+  interval,
+  nameApiRequest,
+  RequestCounts,
+  WatchCommand,
+} from '../../../../lib/server/watch.ts'
 import {conform} from '../../../../lib/system/conform.ts'
 import {accountId} from '../../../../lib/system/servers.ts'
 
@@ -23,13 +35,20 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
   static override flags = {
     account: filterFlag('NAME', 'Only requests of this account'),
     top: count({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
-    ...withFallbacks({rate: duration({summary: 'Count the requests of this last period'})}, {rate: '1m'}),
+    ...withFallbacks(
+      {rate: duration({summary: 'Count the requests of this last period'})},
+      {rate: '1m'},
+    ),
     'record-consumer': Flags.boolean({
       allowNo: true,
       default: true,
       summary: 'Count requests for each consumer separately, not by stream',
     }),
-    compact: Flags.boolean({allowNo: true, default: true, summary: 'Omit the common prefix $JS.API'}),
+    compact: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Omit the common prefix $JS.API',
+    }),
     reverse: Flags.boolean({char: 'R', summary: 'Show the least frequent requests first'}),
     interval,
   }
@@ -39,6 +58,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     const {flags} = await this.parse(ServerWatchApiRequests)
     const {account, top, rate = 60_000, reverse} = flags
     if (rate === 0) throw new UsageError('--rate: more than 0s is needed')
+
     // Fails outside the system account.
     const servers = await this.servers()
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
@@ -48,6 +68,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     const naming = {consumers: flags['record-consumer'], compact: flags.compact}
     const nc = await this.connect()
     let failure: Error | undefined
+
     nc.subscribe(REQUESTS, {
       callback: (error, message) => {
         if (error) {
@@ -66,15 +87,18 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
       const sorted = reverse ? all.reverse() : all
       return {time: new Date().toISOString(), requests: top === 0 ? sorted : sorted.slice(0, top)}
     }
+
     const draw = ({requests}: Round) => {
       if (requests.length === 0) return 'Waiting for requests...'
       const title = `Top ${requests.length} JetStream API requests in ${goDuration(rate)} at ${dateTime(new Date())}`
       const rows = requests.map((row) => [row.account, row.request, number(row.requests)])
       return renderTable(title, ['Account', 'Request', 'Requests'], rows, {shorten: [1, 0]})
     }
+
     await this.watch(next, draw, flags.interval)
   }
 }
 
 /** The account of a request, or '' if unknown. */
-const accountOf = ({headers}: Msg): string => conform(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc
+const accountOf = ({headers}: Msg): string =>
+  conform(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc

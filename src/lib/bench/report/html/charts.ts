@@ -1,7 +1,14 @@
 import {largest, smallest} from '../../../base/integers.ts'
 import type {Run} from '../../result.ts'
 import type {LatencyStats} from '../../tally.ts'
-import {createPercentileReader, type LabelledResult, latency, medianRun, rate, tick} from '../figures.ts'
+import {
+  createPercentileReader,
+  type LabelledResult,
+  latency,
+  medianRun,
+  rate,
+  tick,
+} from '../figures.ts'
 import {
   type Chart,
   type ChartAxis,
@@ -30,14 +37,20 @@ const PLACES = 80
 type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
 
 /** The lines of all runs. Those with the median rate are drawn over the others. */
-const curvesOf = (shown: Shown[], pointsOf: (run: Run) => Point[], read: (points: Point[]) => Curve['read']): Curve[] =>
+const curvesOf = (
+  shown: Shown[],
+  pointsOf: (run: Run) => Point[],
+  read: (points: Point[]) => Curve['read'],
+): Curve[] =>
   shown.flatMap(({result, label, color}) => {
     const median = medianRun(result)?.run
     const runs = [...result.runs.filter((run) => run !== median), ...(median ? [median] : [])]
     const name = shown.length > 1 ? label : result.runs.length > 1 ? 'median run' : ''
     return runs.flatMap((run) => {
       const points = pointsOf(run)
-      return points.length > 1 ? {points, color, faint: run !== median, label: name, read: read(points)} : []
+      return points.length > 1
+        ? {points, color, faint: run !== median, label: name, read: read(points)}
+        : []
     })
   })
 
@@ -66,6 +79,7 @@ function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: 
     })
     return values.length > 0 ? [{from, to, title: titleAt(at), values}] : []
   })
+
   const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), lines: curves, tips}, WIDE)
   const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true), lines: curves}, NARROW)
   return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
@@ -79,15 +93,21 @@ export function rateChart(shown: Shown[]): Markup | undefined {
     (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
   )
   if (curves.length === 0) return undefined
+
   const seconds = largest(xOf(curves))
   const target = shown.length === 1 ? shown[0]!.result.plan.rate : undefined
   const max = 1.02 * largest(yOf(curves), target)
   return drawBoth({
     id: 'rate',
     title: 'Messages per second over time',
-    description: shown.map(({result, label}) => `${label}: ${rate(result.rate.median)} messages per second`).join('; '),
+    description: shown
+      .map(({result, label}) => `${label}: ${rate(result.rate.median)} messages per second`)
+      .join('; '),
     curves,
-    axes: (isNarrow) => ({x: timeAxis(seconds, isNarrow ? 4 : 10), y: linearAxis(max, isNarrow ? 4 : 6, short)}),
+    axes: (isNarrow) => ({
+      x: timeAxis(seconds, isNarrow ? 4 : 10),
+      y: linearAxis(max, isNarrow ? 4 : 6, short),
+    }),
     goal: target ? {value: target, label: `target: ${rate(target)}/s`} : undefined,
     edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
     middle: (from, to) => (from + to) / 2,
@@ -101,6 +121,7 @@ export function listRates({timeline, seconds}: Run): Point[] {
   const {messages} = timeline
   const interval = timeline.interval_ms / 1000
   const last = messages.indexOf(messages.at(-1) ?? 0)
+
   // A client that waits for its first message is timed from then on.
   const first = last * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
   const points: Point[] = []
@@ -113,14 +134,21 @@ export function listRates({timeline, seconds}: Run): Point[] {
     if (points.length === 0) points.push([from, perSecond])
     points.push([from + length, perSecond])
   }
+
   return points
 }
 
 /** Latency by percentile; undefined if no latencies were measured. */
 export function latencyChart(shown: Shown[]): Markup | undefined {
-  const curves = curvesOf(shown, (run) => (run.latency ? percentilePoints(run.latency) : []), interpolate)
+  const curves = curvesOf(
+    shown,
+    (run) => (run.latency ? percentilePoints(run.latency) : []),
+    interpolate,
+  )
   if (curves.length === 0) return undefined
-  const [min, max] = [smallest(yOf(curves)), largest(yOf(curves))]
+
+  const min = smallest(yOf(curves))
+  const max = largest(yOf(curves))
   const end = largest(xOf(curves))
   const descriptions = shown.flatMap(({label, result}) => {
     const measured = medianRun(result)?.run.latency
@@ -128,6 +156,7 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
     const {p50, p99, max} = measured
     return `${label}: P50 ${latency(p50)}, P99 ${latency(p99)}, max ${latency(max)}`
   })
+
   return drawBoth({
     id: 'latency',
     title: 'Latency by percentile',
@@ -145,9 +174,11 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
 function percentilePoints(measured: LatencyStats): Point[] {
   const {count, max} = measured
   const at = createPercentileReader(measured)
+
   // A logarithmic axis has no 0.
   const positive = (microseconds: number) => Math.max(0.001, microseconds)
   if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
+
   const steps = Math.ceil(Math.log10(count) * 24)
   return Array.from({length: steps + 1}, (_, i): Point => {
     const inverse = count ** (i / steps)
@@ -164,6 +195,7 @@ const percentage = (inverse: number) => {
 const interpolate = (points: Point[]) => (x: number) => {
   const next = points.findIndex(([at]) => at >= x)
   if (next <= 0) return points[next]?.[1]
-  const [[x0, y0], [x1, y1]] = [points[next - 1]!, points[next]!]
+  const [x0, y0] = points[next - 1]!
+  const [x1, y1] = points[next]!
   return y0 * (y1 / y0) ** (Math.log(x / x0) / Math.log(x1 / x0))
 }

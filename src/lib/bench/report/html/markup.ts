@@ -15,9 +15,16 @@ export class Markup {
 
 type Value = Markup | string | number | false | undefined | Value[]
 
-const ENTITIES: Record<string, string> = {'&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;'}
+const ENTITIES: Record<string, string> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+}
 
-const escaped = (text: string) => sanitize(text).replace(/[&<>"']/g, (character) => ENTITIES[character]!)
+const escaped = (text: string) =>
+  sanitize(text).replace(/[&<>"']/g, (character) => ENTITIES[character]!)
 
 const place = (value: Value): string => {
   if (value === undefined || value === false) return ''

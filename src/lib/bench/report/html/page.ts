@@ -6,7 +6,15 @@ import type {LabelledResult} from '../figures.ts'
 import {COLORS} from './chart.ts'
 import {latencyChart, rateChart, type Shown} from './charts.ts'
 import {html, type Markup, STYLE} from './markup.ts'
-import {clientTable, facts, headline, percentileTable, resultTable, runTable, surroundings} from './tables.ts'
+import {
+  clientTable,
+  facts,
+  headline,
+  percentileTable,
+  resultTable,
+  runTable,
+  surroundings,
+} from './tables.ts'
 
 /** The page loads nothing and has no scripts. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
@@ -23,6 +31,7 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
   const [only] = results.length === 1 ? results : []
   const titles = [...new Set(results.map(({plan}) => kinds[plan.kind].title))]
   const title = only ? titles[0]! : `${titles.join(', ')}: ${results.length} results`
+
   return String(html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
@@ -52,7 +61,9 @@ const download = (results: BenchmarkResult[]) =>
 const warningsOf = (shown: Shown[]): string[] =>
   shown.flatMap(({result, label}) => {
     const prefix = shown.length > 1 ? `${label}: ` : ''
-    const lost = (result.agents ?? []).flatMap(({host, lost}) => (lost ? `The agent ${host} was lost: ${lost}` : []))
+    const lost = (result.agents ?? []).flatMap(({host, lost}) =>
+      lost ? `The agent ${host} was lost: ${lost}` : [],
+    )
     const incomplete = result.incomplete ? ['The benchmark is incomplete.'] : []
     return [...incomplete, ...lost, ...result.warnings].map((warning) => prefix + warning)
   })
@@ -66,7 +77,8 @@ function warningsCard(all: string[]): Markup | undefined {
 const FEW_INTERVALS = 5
 
 function charts(shown: Shown[]): Markup {
-  const [rates, latencies] = [rateChart(shown), latencyChart(shown)]
+  const rates = rateChart(shown)
+  const latencies = latencyChart(shown)
   const runs = shown.flatMap(({result}) => result.runs)
   const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
   const of = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
@@ -79,10 +91,12 @@ ${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Laten
 function legend(shown: Shown[]): Markup | undefined {
   const several = shown.some(({result}) => result.runs.length > 1)
   const others = several && html`<li><span class="key faint"></span>other runs</li>`
-  if (shown.length === 1)
+  if (shown.length === 1) {
     return several
       ? html`<ul class="legend"><li><span class="c0"><span class="key"></span></span>run with the median rate</li>${others}</ul>`
       : undefined
+  }
+
   return html`<ul class="legend">${shown.map(({label, color}) => html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`)}${others}</ul>`
 }
 
@@ -91,7 +105,8 @@ function details({result, label}: Shown, folded: boolean): Markup {
   const clients = clientTable(result)
   const runs = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
   const all = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
-  if (folded)
+  if (folded) {
     return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${facts(result)}<details><summary>Runs, clients, server and machine</summary>${runs}${all}${surroundings(result)}</details></section>`
+  }
   return html`${runs && html`<section class="card">${runs}</section>`}<section class="card">${all}</section><section class="card"><h2>Environment</h2>${surroundings(result)}</section>`
 }

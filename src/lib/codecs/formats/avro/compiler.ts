@@ -11,7 +11,13 @@ import {
   takeNamespace,
 } from './definitions.ts'
 import {readLogicalType} from './logical.ts'
-import {type AvroField, type AvroType, type NamedType, PRIMITIVES, type RecordType} from './types.ts'
+import {
+  type AvroField,
+  type AvroType,
+  type NamedType,
+  PRIMITIVES,
+  type RecordType,
+} from './types.ts'
 import {createUnion} from './unions.ts'
 
 /** The place of a schema. */
@@ -23,8 +29,9 @@ export type FindDefinition = (name: string, user: SchemaDocument) => Definition 
 export class UndefinedTypeError extends Error {}
 
 /**
- * Converts the JSON of schemas to types. It refuses only what makes data unreadable: names may have any characters, and
- * a default is checked when it is used. The methods throw an Error for an invalid schema.
+ * Converts the JSON of schemas to types. It refuses only what makes data unreadable: names may have
+ * any characters, and a default is checked when it is used. The methods throw an Error for an
+ * invalid schema.
  */
 export class Compiler {
   private readonly named = new Map<string, {type: NamedType; schema: PlainMap}>()
@@ -38,7 +45,11 @@ export class Compiler {
     return this.compile(document.schema, {document, namespace: ''})
   }
 
-  compileDefinition({name, schema, document}: Pick<Definition, 'name' | 'schema' | 'document'>): NamedType {
+  compileDefinition({
+    name,
+    schema,
+    document,
+  }: Pick<Definition, 'name' | 'schema' | 'document'>): NamedType {
     const known = this.named.get(name)
     if (known && !isSameDefinition(known.schema, schema)) {
       throw new Error(`${quote(name)} has two different definitions`)
@@ -48,7 +59,9 @@ export class Compiler {
     const type = createNamedType(name, schema)
     // Before the fields, which can refer to their record.
     this.named.set(name, {type, schema})
-    if (type.kind === 'record') this.addFields(type, schema.fields, {document, namespace: takeNamespace(name)})
+    if (type.kind === 'record') {
+      this.addFields(type, schema.fields, {document, namespace: takeNamespace(name)})
+    }
     return type
   }
 
@@ -108,7 +121,10 @@ export class Compiler {
       if (!isMap(field) || typeof field.name !== 'string') {
         throw new Error(`a field of ${quote(record.name)} has no name`)
       }
-      if (names.has(field.name)) throw new Error(`${quote(record.name)} has the field ${quote(field.name)} twice`)
+      if (names.has(field.name)) {
+        throw new Error(`${quote(record.name)} has the field ${quote(field.name)} twice`)
+      }
+
       names.add(field.name)
       record.fields.push(this.compileField(field.name, field, scope))
     }
@@ -124,7 +140,9 @@ export class Compiler {
 function createNamedType(name: string, schema: PlainMap): NamedType {
   const {type, size, symbols} = schema
   if (type === 'fixed') {
-    if (typeof size !== 'number' || !Number.isInteger(size) || size < 0) throw new Error(`${quote(name)} has no size`)
+    if (typeof size !== 'number' || !Number.isInteger(size) || size < 0) {
+      throw new Error(`${quote(name)} has no size`)
+    }
     return {kind: 'fixed', name, size, logical: readLogicalType(schema)}
   }
   if (type !== 'enum') return {kind: 'record', name, fields: []}

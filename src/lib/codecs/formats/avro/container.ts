@@ -25,14 +25,23 @@ type Decompress = (block: Buffer, limit: number) => Buffer
 
 const CODECS = new Map<string, Decompress>([
   ['null', (block) => block],
-  ['deflate', (block, limit) => limited(() => zlib.inflateRawSync(block, {maxOutputLength: Math.max(limit, 1)}))],
+  [
+    'deflate',
+    (block, limit) =>
+      limited(() => zlib.inflateRawSync(block, {maxOutputLength: Math.max(limit, 1)})),
+  ],
   ['snappy', decompressSnappy],
   ['zstandard', decompressZstd],
 ])
 
-export const isContainer = (body: Buffer): boolean => body.length >= MAGIC_BYTES && body.readUInt32BE() === MAGIC
+export const isContainer = (body: Buffer): boolean =>
+  body.length >= MAGIC_BYTES && body.readUInt32BE() === MAGIC
 
-/** Returns the values of a container file. @throws Error if it is damaged, or above a limit */
+/**
+ * Returns the values of a container file.
+ *
+ * @throws Error if it is damaged, or above a limit
+ */
 export function readContainer(body: Buffer, note?: (text: string) => void): unknown[] {
   try {
     return readBlocks(new AvroReader(body.subarray(MAGIC_BYTES)), new AvroReader(body, note))
@@ -51,7 +60,9 @@ function readBlocks(file: AvroReader, contents: AvroReader): unknown[] {
     if (blocks === MAX_FRAMES) throw new Error(`it has more than ${number(MAX_FRAMES)} blocks`)
     const count = file.readLength()
     const compressed = file.readBytes(file.readLength())
-    if (!file.readBytes(SYNC_BYTES).equals(sync)) throw new Error('a block does not end with its marker')
+    if (!file.readBytes(SYNC_BYTES).equals(sync)) {
+      throw new Error('a block does not end with its marker')
+    }
 
     const block = decompress(compressed, left)
     left -= block.length
@@ -69,10 +80,14 @@ function readMetadata(file: AvroReader): {type: AvroType; decompress: Decompress
 
   const codec = readEntry('avro.codec').toString() || 'null'
   const decompress = CODECS.get(codec)
-  if (!decompress) throw new Error(`its codec ${quote(codec)} is none of ${[...CODECS.keys()].join(', ')}`)
+  if (!decompress) {
+    throw new Error(`its codec ${quote(codec)} is none of ${[...CODECS.keys()].join(', ')}`)
+  }
 
   const schema = readEntry('avro.schema')
-  if (schema.length > MAX_SCHEMA_BYTES) throw new Error(`its schema has more than ${bytes(MAX_SCHEMA_BYTES)}`)
+  if (schema.length > MAX_SCHEMA_BYTES) {
+    throw new Error(`its schema has more than ${bytes(MAX_SCHEMA_BYTES)}`)
+  }
   return {type: compile(schema.toString()), decompress}
 }
 
@@ -90,7 +105,9 @@ function compile(text: string): AvroType {
 function decompressSnappy(block: Buffer, limit: number): Buffer {
   if (block.length < CRC_BYTES) throw new Error('a block is truncated')
   const data = readSnappyBlock(block.subarray(0, -CRC_BYTES), limit)
-  if (zlib.crc32(data) !== block.readUInt32BE(block.length - CRC_BYTES)) throw new Error('a checksum is wrong')
+  if (zlib.crc32(data) !== block.readUInt32BE(block.length - CRC_BYTES)) {
+    throw new Error('a checksum is wrong')
+  }
   return data
 }
 

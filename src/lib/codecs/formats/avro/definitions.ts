@@ -16,7 +16,9 @@ const NAMED_KINDS: unknown[] = ['record', 'error', 'enum', 'fixed']
 export const isMap = (value: unknown): value is PlainMap =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 
-/** The JSON of a schema, with its named types. They can be used before the place that defines them. */
+/**
+ * The JSON of a schema, with its named types. They can be used before the place that defines them.
+ */
 export class SchemaDocument {
   readonly schema: unknown
   /** Undefined for the schema of a container file. */
@@ -30,7 +32,9 @@ export class SchemaDocument {
   }
 
   private collect(schema: unknown, namespace: string, isTopLevel: boolean): void {
-    if (Array.isArray(schema)) for (const branch of schema) this.collect(branch, namespace, isTopLevel)
+    if (Array.isArray(schema)) {
+      for (const branch of schema) this.collect(branch, namespace, isTopLevel)
+    }
     if (!isMap(schema)) return
 
     const name = readName(schema, namespace)
@@ -39,7 +43,12 @@ export class SchemaDocument {
     }
 
     const fields = Array.isArray(schema.fields) ? schema.fields.filter(isMap) : []
-    for (const inner of [schema.type, schema.items, schema.values, ...fields.map((field) => field.type)]) {
+    for (const inner of [
+      schema.type,
+      schema.items,
+      schema.values,
+      ...fields.map((field) => field.type),
+    ]) {
       this.collect(inner, name === undefined ? namespace : takeNamespace(name), false)
     }
   }
@@ -47,7 +56,11 @@ export class SchemaDocument {
 
 export const definesType = (schema: PlainMap): boolean => NAMED_KINDS.includes(schema.type)
 
-/** The full name that a schema defines, if any. @param namespace that of the enclosing type */
+/**
+ * The full name that a schema defines, if any.
+ *
+ * @param namespace that of the enclosing type
+ */
 export function readName(schema: PlainMap, namespace: string): string | undefined {
   if (!definesType(schema) || typeof schema.name !== 'string') return undefined
   return qualify(schema.name, typeof schema.namespace === 'string' ? schema.namespace : namespace)
@@ -58,12 +71,27 @@ export function qualify(name: string, namespace: string): string {
   return namespace === '' ? name : `${namespace}.${name}`
 }
 
-export const takeNamespace = (name: string): string => name.slice(0, Math.max(0, name.lastIndexOf('.')))
+export const takeNamespace = (name: string): string =>
+  name.slice(0, Math.max(0, name.lastIndexOf('.')))
 
-/** Whether two definitions of a name mean the same. Files often repeat a type, with other comments. */
-export const isSameDefinition = (a: PlainMap, b: PlainMap): boolean => a === b || summarize(a) === summarize(b)
+/**
+ * Whether two definitions of a name mean the same. Files often repeat a type, with other comments.
+ */
+export const isSameDefinition = (a: PlainMap, b: PlainMap): boolean =>
+  a === b || summarize(a) === summarize(b)
 
-const ESSENTIAL = ['name', 'type', 'fields', 'symbols', 'items', 'values', 'size', 'logicalType', 'precision', 'scale']
+const ESSENTIAL = [
+  'name',
+  'type',
+  'fields',
+  'symbols',
+  'items',
+  'values',
+  'size',
+  'logicalType',
+  'precision',
+  'scale',
+]
 
 function summarize(schema: PlainMap): string {
   const shorten = (value: unknown): unknown => {

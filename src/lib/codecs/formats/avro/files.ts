@@ -18,17 +18,25 @@ export function loadSchema(path: string, name: string | undefined, otherFiles: s
     return compiler.compileDefinition(files.select(path, name))
   } catch (error) {
     if (error instanceof CliError) throw error
+
     const {message} = error as Error
     if (!(error instanceof UndefinedTypeError)) {
       throw new UsageError(`--schema: ${quote(path)} is not an Avro schema: ${message}`)
     }
-    const hint = files.problem ?? 'put its .avsc file in the same folder, or add its folder with --import-path'
+
+    const hint =
+      files.problem ?? 'put its .avsc file in the same folder, or add its folder with --import-path'
     throw new UsageError(`--schema: ${quote(path)}: ${message}`, hint)
   }
 }
 
-/** The full names of the types in a file or folder. @throws CliError if it is unreadable, or has none */
-export const listTypeNames = (path: string): string[] => listNames(new SchemaFiles([path]).list(path))
+/**
+ * The full names of the types in a file or folder.
+ *
+ * @throws CliError if it is unreadable, or has none
+ */
+export const listTypeNames = (path: string): string[] =>
+  listNames(new SchemaFiles([path]).list(path))
 
 /** The files in which named types are searched. Each is read when it is first needed. */
 class SchemaFiles {
@@ -50,11 +58,17 @@ class SchemaFiles {
     return document
   }
 
-  /** The named types of a file or folder. @throws UsageError if there are none */
+  /**
+   * The named types of a file or folder.
+   *
+   * @throws UsageError if there are none
+   */
   list(path: string): Definition[] {
     const documents = isFolder(path) ? this.readFolder(path, true) : [this.read(path)]
     const all = documents.flatMap((document) => [...document.definitions.values()])
-    if (all.length === 0) throw new UsageError(`--schema: ${quote(path)} has no named Avro type`, this.problem)
+    if (all.length === 0) {
+      throw new UsageError(`--schema: ${quote(path)} has no named Avro type`, this.problem)
+    }
     return all
   }
 
@@ -62,24 +76,35 @@ class SchemaFiles {
   select(path: string, name: string | undefined): Definition {
     const all = this.list(path)
     const exact = all.filter((one) => one.name === name)
-    const isWanted = (one: Definition) => (name === undefined ? one.isTopLevel : one.name.endsWith(`.${name}`))
+    const isWanted = (one: Definition) =>
+      name === undefined ? one.isTopLevel : one.name.endsWith(`.${name}`)
     const found = exact.length > 0 ? exact : all.filter(isWanted)
     const names = listNames(found)
-    const chosen = names.length === 1 && (choose(found.filter((one) => one.isTopLevel)) ?? choose(found))
+    const chosen =
+      names.length === 1 && (choose(found.filter((one) => one.isTopLevel)) ?? choose(found))
     if (chosen) return chosen
 
     const amount = names.length > 1 ? 'several types' : 'no type'
     const problem = name === undefined ? 'needs the name of a type' : `has ${amount} ${name}`
     const known = shortList(names.length > 1 ? names : listNames(all)).join(', ')
     const skipped = this.problem ? `; ${this.problem}` : ''
-    throw new UsageError(`--schema: ${quote(path)} ${problem}`, `write ${path}:NAME; known: ${known}${skipped}`)
+    throw new UsageError(
+      `--schema: ${quote(path)} ${problem}`,
+      `write ${path}:NAME; known: ${known}${skipped}`,
+    )
   }
 
-  /** Finds a type that a file uses. Several versions of a schema can be given at once, so the nearest file wins. */
+  /**
+   * Finds a type that a file uses. Several versions of a schema can be given at once, so the
+   * nearest file wins.
+   */
   find(name: string, user: SchemaDocument): Definition | undefined {
-    const search = (documents: SchemaDocument[]) => documents.flatMap((one) => one.definitions.get(name) ?? [])
+    const search = (documents: SchemaDocument[]) =>
+      documents.flatMap((one) => one.definitions.get(name) ?? [])
     const named = search(this.paths.filter(isSchemaFile).flatMap((path) => this.tryToRead(path)))
-    const near = search(user.path === undefined ? [] : this.readFolder(dirname(user.path), false, extname(user.path)))
+    const near = search(
+      user.path === undefined ? [] : this.readFolder(dirname(user.path), false, extname(user.path)),
+    )
     const namedTopLevel = named.filter((one) => one.isTopLevel)
 
     return (
@@ -87,13 +112,17 @@ class SchemaFiles {
       choose(namedTopLevel) ??
       choose(near.filter((one) => one.isTopLevel)) ??
       choose(near) ??
-      choose([...named, ...search(this.paths.filter(isFolder).flatMap((path) => this.readFolder(path, true)))])
+      choose([
+        ...named,
+        ...search(this.paths.filter(isFolder).flatMap((path) => this.readFolder(path, true))),
+      ])
     )
   }
 
   private readFolder(folder: string, isRecursive: boolean, extension = '.avsc'): SchemaDocument[] {
     const key = JSON.stringify([folder, isRecursive, extension])
-    const isWanted = (path: string) => ['.avsc', extension.toLowerCase()].includes(extname(path).toLowerCase())
+    const isWanted = (path: string) =>
+      ['.avsc', extension.toLowerCase()].includes(extname(path).toLowerCase())
     const documents =
       this.listings.get(key) ??
       listFiles(folder, isRecursive)
@@ -113,24 +142,39 @@ class SchemaFiles {
   }
 }
 
-/** Any of the definitions of a name. @throws UsageError if they differ */
+/**
+ * Any of the definitions of a name.
+ *
+ * @throws UsageError if they differ
+ */
 function choose([first, ...others]: Definition[]): Definition | undefined {
   const other = first && others.find(({schema}) => !isSameDefinition(first.schema, schema))
   if (!first || !other) return first
 
   const files = [first, other].map(({document}) => quote(document.path ?? '')).join(' and ')
-  throw new UsageError(`--schema: ${files} define ${first.name} differently`, 'name the right file with --schema')
+  throw new UsageError(
+    `--schema: ${files} define ${first.name} differently`,
+    'name the right file with --schema',
+  )
 }
 
 const listNames = (definitions: Definition[]) => [...new Set(definitions.map(({name}) => name))]
 
-/** Java allows comments in schemas. The first alternative keeps what only looks like one, in a text. */
+/**
+ * Java allows comments in schemas. The first alternative keeps what only looks like one, in a text.
+ */
 const TEXT_OR_COMMENT = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
 
 function readDocument(path: string): SchemaDocument {
   // Spaces keep the positions in errors.
-  const text = readNamedFile(path).replace(TEXT_OR_COMMENT, (found, kept) => kept ?? found.replace(/./g, ' '))
-  return new SchemaDocument(parseDocument(`--schema: ${quote(path)}`, text, undefined, ExitCode.Usage), path)
+  const text = readNamedFile(path).replace(
+    TEXT_OR_COMMENT,
+    (found, kept) => kept ?? found.replace(/./g, ' '),
+  )
+  return new SchemaDocument(
+    parseDocument(`--schema: ${quote(path)}`, text, undefined, ExitCode.Usage),
+    path,
+  )
 }
 
 function isFolder(path: string): boolean {

@@ -18,14 +18,22 @@ export function computeFingerprint(type: AvroType): Buffer {
   return bytes
 }
 
-/** The Parsing Canonical Form. @param defined the named types that precede this place */
+/**
+ * The Parsing Canonical Form.
+ *
+ * @param defined the named types that precede this place
+ */
 function toCanonical(type: AvroType, defined: Set<AvroType>): unknown {
   if ('name' in type && defined.has(type)) return type.name
+
   defined.add(type)
 
   switch (type.kind) {
     case 'record': {
-      const fields = type.fields.map((field) => ({name: field.name, type: toCanonical(field.type, defined)}))
+      const fields = type.fields.map((field) => ({
+        name: field.name,
+        type: toCanonical(field.type, defined),
+      }))
       return {name: type.name, type: 'record', fields}
     }
     case 'enum':

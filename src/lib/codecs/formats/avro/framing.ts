@@ -15,8 +15,9 @@ type Note = (text: string) => void
 type Attempt = {value?: unknown; error?: Error; notes: Set<string>}
 
 /**
- * Creates a function that reads a plain value, a single object, a container file, or a value after the header of
- * Confluent. A plain value can begin like each of the others, so it is always tried, too.
+ * Creates a function that reads a plain value, a single object, a container file, or a value after
+ * the header of Confluent. A plain value can begin like each of the others, so it is always tried,
+ * too.
  */
 export function createBodyReader(type: AvroType): Codec['decode'] {
   let fingerprint: Buffer | undefined
@@ -36,7 +37,9 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
 
   function readWithOwnSchema(body: Buffer): Attempt {
     const container = attempt((note) => readContainer(body, note))
-    container.notes.add('is a container file, and is shown as a list of its values, with its own schema')
+    container.notes.add(
+      'is a container file, and is shown as a list of its values, with its own schema',
+    )
     const plain = container.error && readFrom(body, 0)
     return plain && !plain.error ? plain : container
   }
@@ -48,7 +51,9 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
 
     const framed = readFrom(body, CONFLUENT_BYTES)
     if (plain.error && framed.error && isUsualId(id)) {
-      throw new Error(`${plain.error.message}; after a header of Confluent for schema ${id}, ${framed.error.message}`)
+      throw new Error(
+        `${plain.error.message}; after a header of Confluent for schema ${id}, ${framed.error.message}`,
+      )
     }
     if (framed.error) return plain
     plain.notes.add('could begin with a header of Confluent, and is shown as if it had none')
@@ -73,6 +78,7 @@ function attempt(read: (note: Note) => unknown): Attempt {
   // Many attempts fail, and a stack trace takes longer than reading a body.
   const {stackTraceLimit} = Error
   Error.stackTraceLimit = 0
+
   try {
     return {value: read((text) => notes.add(text)), notes}
   } catch (error) {

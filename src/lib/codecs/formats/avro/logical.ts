@@ -7,11 +7,15 @@ import type {LogicalType} from './types.ts'
 
 // https://avro.apache.org/docs/1.12.0/specification/#logical-types
 
-/** Undefined for a logical type that is unknown or invalid, which the specification says to ignore. */
+/**
+ * Undefined for a logical type that is unknown or invalid, which the specification says to ignore.
+ */
 export function readLogicalType(schema: PlainMap): LogicalType | undefined {
   const {logicalType, type} = schema
   const size = type === 'fixed' ? Number(schema.size) : undefined
-  if (logicalType === 'decimal' && (type === 'bytes' || type === 'fixed')) return createDecimal(schema, size)
+  if (logicalType === 'decimal' && (type === 'bytes' || type === 'fixed')) {
+    return createDecimal(schema, size)
+  }
   if (logicalType === 'uuid' && type === 'string') return UUID_TEXT
   if (logicalType === 'uuid' && size === 16) return UUID_BYTES
   if (logicalType === 'duration' && size === 12) return DURATION
@@ -20,8 +24,16 @@ export function readLogicalType(schema: PlainMap): LogicalType | undefined {
 
 const isCount = (value: unknown): value is number => Number.isInteger(value) && Number(value) >= 0
 
-function createDecimal({precision, scale = 0}: PlainMap, size: number | undefined): LogicalType | undefined {
-  if (!isCount(precision) || !isCount(scale) || precision === 0 || scale > Math.min(precision, MAX_DIGITS)) {
+function createDecimal(
+  {precision, scale = 0}: PlainMap,
+  size: number | undefined,
+): LogicalType | undefined {
+  if (
+    !isCount(precision) ||
+    !isCount(scale) ||
+    precision === 0 ||
+    scale > Math.min(precision, MAX_DIGITS)
+  ) {
     return undefined
   }
   if (size !== undefined && precision > Math.floor((8 * size - 1) * Math.log10(2))) return undefined
@@ -30,7 +42,8 @@ function createDecimal({precision, scale = 0}: PlainMap, size: number | undefine
     name: 'decimal',
     expects: `a number with at most ${precision - scale} digits before the point and ${scale} after it`,
     isDecimal: true,
-    allows: (printed) => printed.length <= precision || printed.replace(/^[-0.]+|\./g, '').length <= precision,
+    allows: (printed) =>
+      printed.length <= precision || printed.replace(/^[-0.]+|\./g, '').length <= precision,
     parse(value) {
       const decimal = typeof value === 'string' ? Decimal.parse(value) : Decimal.from(value)
       const unscaled = decimal?.toUnscaled(scale, Math.min(precision, MAX_DIGITS))

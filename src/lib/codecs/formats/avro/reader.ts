@@ -2,13 +2,22 @@ import type {Integer} from '../../../base/integers.ts'
 import {type PlainMap, setKey, toPlainInteger, toPlainNumber} from '../../plain.ts'
 import {BodyReader} from '../body-reader.ts'
 import {shortenFloat} from '../float.ts'
-import {type AvroType, type LogicalType, nameBranch, type RecordType, type Underlying, type UnionType} from './types.ts'
+import {
+  type AvroType,
+  type LogicalType,
+  nameBranch,
+  type RecordType,
+  type Underlying,
+  type UnionType,
+} from './types.ts'
 import {needsWrapping} from './unions.ts'
 
 /** Seven bytes have 49 bits, which a number keeps exactly. */
 const SAFE_FACTOR = 2 ** 49
 
-/** Reads the binary encoding of Avro. The methods throw an Error if a body does not have the type. */
+/**
+ * Reads the binary encoding of Avro. The methods throw an Error if a body does not have the type.
+ */
 export class AvroReader extends BodyReader {
   /** Reads the only value of the body. */
   readBody(type: AvroType): unknown {
@@ -115,7 +124,9 @@ export class AvroReader extends BodyReader {
 
     // A byte can stand for a decimal with thousands of digits.
     if (value.length > 64) this.countValues(value.length >> 6)
-    if (logical.allows?.(value) === false) this.note(`has a ${logical.name} that its schema does not allow`)
+    if (logical.allows?.(value) === false) {
+      this.note(`has a ${logical.name} that its schema does not allow`)
+    }
     return value
   }
 
@@ -146,7 +157,9 @@ export class AvroReader extends BodyReader {
   private readArray(items: AvroType): unknown[] {
     this.enter()
     const array: unknown[] = []
-    for (let count = this.readCount(); count > 0; count = this.readCount()) this.readItems(items, count, array)
+    for (let count = this.readCount(); count > 0; count = this.readCount()) {
+      this.readItems(items, count, array)
+    }
     this.leave()
     return array
   }
@@ -163,8 +176,11 @@ export class AvroReader extends BodyReader {
     const map: PlainMap = {}
     for (let count = this.readCount(); count > 0; count = this.readCount()) {
       this.expectValues(count)
-      for (let i = 0; i < count; i++) this.addEntry(map, this.readText(this.readLength()), this.readValue(values))
+      for (let i = 0; i < count; i++) {
+        this.addEntry(map, this.readText(this.readLength()), this.readValue(values))
+      }
     }
+
     this.leave()
     return map
   }
@@ -181,7 +197,8 @@ export class AvroReader extends BodyReader {
     }
 
     const value = this.readValue(branch)
-    const isAmbiguous = union.overlaps[union.branches.indexOf(branch)] && needsWrapping(union, branch, value)
+    const isAmbiguous =
+      union.overlaps[union.branches.indexOf(branch)] && needsWrapping(union, branch, value)
     return isAmbiguous ? this.wrap(branch, value) : value
   }
 

@@ -16,19 +16,29 @@ export function convertScalar(type: ScalarType, value: unknown): AvroScalar | Mi
   const parsed = logical.parse(value)
   if (typeof parsed === 'string' || Buffer.isBuffer(parsed)) return parsed
   // A decimal is not read as base64, because too many words are valid base64.
-  if (parsed === undefined && logical.allows) return Mismatch.wrong(type, `write ${logical.expects}`)
+  if (parsed === undefined && logical.allows) {
+    return Mismatch.wrong(type, `write ${logical.expects}`)
+  }
 
   const converted = convertUnderlying(type, parsed ?? value)
   if (!(converted instanceof Mismatch)) return converted
-  return Mismatch.wrong(type, parsed === undefined ? `write ${logical.expects}` : 'it is out of range')
+  return Mismatch.wrong(
+    type,
+    parsed === undefined ? `write ${logical.expects}` : 'it is out of range',
+  )
 }
 
-/** Converts the default of a field, which has bytes as characters, and may have more digits than a float. */
+/**
+ * Converts the default of a field, which has bytes as characters, and may have more digits than a
+ * float.
+ */
 export function convertDefault(type: ScalarType, value: unknown): AvroScalar | Mismatch {
   const {kind} = type
   if ((kind === 'float' || kind === 'double') && Decimal.from(value)) return Number(value)
   if (kind === 'string' && typeof value === 'string') return value
-  if ((kind !== 'bytes' && kind !== 'fixed') || typeof value !== 'string') return convertScalar(type, value)
+  if ((kind !== 'bytes' && kind !== 'fixed') || typeof value !== 'string') {
+    return convertScalar(type, value)
+  }
 
   const bytes = Buffer.from(value, 'latin1')
   return bytes.toString('latin1') === value ? checkSize(type, bytes) : Mismatch.wrong(type)
@@ -59,7 +69,11 @@ function convertUnderlying(type: ScalarType, value: unknown): AvroScalar | Misma
 /** The digits of 2^63. */
 const LONG_DIGITS = 19
 
-function convertInteger(type: ScalarType, value: unknown, bits: number): number | bigint | Mismatch {
+function convertInteger(
+  type: ScalarType,
+  value: unknown,
+  bits: number,
+): number | bigint | Mismatch {
   if (typeof value === 'number' && value === (value | 0)) return value
 
   const decimal = Decimal.from(value)
@@ -69,7 +83,8 @@ function convertInteger(type: ScalarType, value: unknown, bits: number): number 
   return Mismatch.wrong(type, `it does not fit into ${bits} bits`)
 }
 
-export const isFloatName = (value: unknown): boolean => value === 'NaN' || value === 'Infinity' || value === '-Infinity'
+export const isFloatName = (value: unknown): boolean =>
+  value === 'NaN' || value === 'Infinity' || value === '-Infinity'
 
 function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   if (isFloatName(value)) return Number(value)
@@ -88,7 +103,9 @@ function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
 
 function convertSymbol(type: AvroEnum, value: unknown): number | Mismatch {
   const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1
-  return index >= 0 ? index : Mismatch.wrong(type, `write one of ${shortList(type.symbols).join(', ')}`)
+  return index >= 0
+    ? index
+    : Mismatch.wrong(type, `write one of ${shortList(type.symbols).join(', ')}`)
 }
 
 /** Accepts base64 with or without padding, also in the alphabet for URLs and in several lines. */
@@ -102,7 +119,9 @@ function convertBytes(type: ScalarType, value: unknown): Buffer | Mismatch {
     .replaceAll('-', '+')
     .replaceAll('_', '/')
   const padded = given.padEnd(Math.ceil(given.length / 4) * 4, '=')
-  return padded === bytes.toString('base64') ? checkSize(type, bytes) : Mismatch.wrong(type, 'it is not base64')
+  return padded === bytes.toString('base64')
+    ? checkSize(type, bytes)
+    : Mismatch.wrong(type, 'it is not base64')
 }
 
 function checkSize(type: ScalarType, bytes: Buffer): Buffer | Mismatch {

@@ -13,7 +13,10 @@ const DAY = 86_400_000n * MILLISECOND
 const CYCLE_YEARS = 400
 const CYCLE_DAYS = 146_097n
 
-/** Like parseNanoTime, and also for the years before 0 and after 9999 as they are printed: `+010000-01-01`. */
+/**
+ * Like parseNanoTime, and also for the years before 0 and after 9999 as they are printed:
+ * `+010000-01-01`.
+ */
 function parseInstant(text: string): bigint | undefined {
   const [, year, rest] = /^([+-]\d{6})(-.*)$/.exec(text) ?? []
   if (year === undefined) return parseNanoTime(text)
@@ -32,7 +35,12 @@ function parseTimeOfDay(text: string): bigint | undefined {
 }
 
 /** A type whose numbers count units. It refuses texts that are more precise. */
-function count(name: string, unit: bigint, example: string, parse: (text: string) => bigint | undefined): TimeType {
+function count(
+  name: string,
+  unit: bigint,
+  example: string,
+  parse: (text: string) => bigint | undefined,
+): TimeType {
   return {
     name,
     kind: name === 'date' || name === 'time-millis' ? 'int' : 'long',

@@ -1,8 +1,18 @@
 import type {Integer} from '../../../base/integers.ts'
 
-// The types of a schema (https://avro.apache.org/docs/1.12.0/specification/), with all names resolved.
+// The types of a schema (https://avro.apache.org/docs/1.12.0/specification/), with all names
+// resolved.
 
-export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
+export const PRIMITIVES = [
+  'null',
+  'boolean',
+  'int',
+  'long',
+  'float',
+  'double',
+  'bytes',
+  'string',
+] as const
 
 /** A value of the type that a logical type annotates. */
 export type Underlying = Integer | Buffer | string
@@ -12,13 +22,19 @@ export type LogicalType = {
   name: string
   /** What it accepts, for errors. */
   expects: string
-  /** Converts a value in the form of the logical type; undefined if it has another form, or does not fit. */
+  /**
+   * Converts a value in the form of the logical type; undefined if it has another form, or does not
+   * fit.
+   */
   parse(value: unknown): Underlying | undefined
-  /** Absent if values are printed as their underlying type. Returns undefined for a value that has no text. */
+  /**
+   * Absent if values are printed as their underlying type. Returns undefined for a value that has
+   * no text.
+   */
   format?(value: Underlying): string | undefined
   /**
-   * Whether the type allows a value that was read. If this is absent, it allows all values of the underlying type, and
-   * they can be given in that form, too.
+   * Whether the type allows a value that was read. If this is absent, it allows all values of the
+   * underlying type, and they can be given in that form, too.
    */
   allows?(printed: string): boolean
   /** Whether it is printed as text, and compared as a number. */
@@ -35,7 +51,9 @@ export type MapType = {kind: 'map'; values: AvroType; logical?: undefined}
 export type UnionType = {
   kind: 'union'
   branches: AvroType[]
-  /** Whether all values but null are printed with the name of their branch: `{"shop.Paid": {…}}`. */
+  /**
+   * Whether all values but null are printed with the name of their branch: `{"shop.Paid": {…}}`.
+   */
   isWrapped: boolean
   /** For each branch, whether some of its values could be taken for those of another. */
   overlaps: boolean[]
@@ -59,7 +77,10 @@ export function describeType(type: AvroType): string {
   return type.logical?.name ?? nameBranch(type)
 }
 
-/** A value that does not fit its type. No Error, because branches of unions are tried, and stack traces are slow. */
+/**
+ * A value that does not fit its type. No Error, because branches of unions are tried, and stack
+ * traces are slow.
+ */
 export class Mismatch {
   /** The end of a sentence about the value. */
   readonly problem: string

@@ -4,8 +4,9 @@ import {isMap} from './definitions.ts'
 import {convertScalar, isFloatName, type ScalarType} from './scalars.ts'
 import {type AvroType, dropNamespace, Mismatch, nameBranch, type UnionType} from './types.ts'
 
-// A value of a union is bare (`"urgent"`), or wrapped in the name of its branch as in the JSON format of the
-// specification (`{"string": "urgent"}`). It is printed bare if that is encoded as the same value again.
+// A value of a union is bare (`"urgent"`), or wrapped in the name of its branch as in the JSON
+// format of the specification (`{"string": "urgent"}`). It is printed bare if that is encoded as
+// the same value again.
 
 /** Limits the branches that are tried for each decoded value. Only many decimals can exceed it. */
 const MAX_BARE_BRANCHES = 16
@@ -23,7 +24,9 @@ export function createUnion(branches: AvroType[], schemas: unknown[]): UnionType
 
   const groups = branches.flatMap((branch, i) => findGroup(branch, schemas[i]) ?? [])
   const isWrapped = new Set(groups).size < groups.length || branches.length > MAX_BARE_BRANCHES
-  const overlaps = branches.map((branch) => !isWrapped && branches.some((other) => mayBeTaken(branch, other)))
+  const overlaps = branches.map(
+    (branch) => !isWrapped && branches.some((other) => mayBeTaken(branch, other)),
+  )
   return {kind: 'union', branches, isWrapped, overlaps}
 }
 
@@ -36,7 +39,10 @@ const GROUPS: {[kind: string]: string} = {
   record: 'map',
 }
 
-/** A union with two branches of one group is always wrapped. Scripts depend on these groups, also on that of "long". */
+/**
+ * A union with two branches of one group is always wrapped. Scripts depend on these groups, also on
+ * that of "long".
+ */
 function findGroup(branch: AvroType, schema: unknown): string | undefined {
   if (branch.logical?.format) return undefined
   return schema === 'long' ? 'long' : (GROUPS[branch.kind] ?? branch.kind)
@@ -47,21 +53,29 @@ const NUMBERS = ['int', 'long', 'float', 'double']
 /** It does not matter which of these stores a number. */
 const isPlainNumber = (type: AvroType) => NUMBERS.includes(type.kind) && !type.logical
 
-export const isScalar = (type: AvroType): type is ScalarType => !['record', 'array', 'map', 'union'].includes(type.kind)
+export const isScalar = (type: AvroType): type is ScalarType =>
+  !['record', 'array', 'map', 'union'].includes(type.kind)
 
 /** Whether some bare value of a branch may be encoded as another. */
 function mayBeTaken(branch: AvroType, other: AvroType): boolean {
   if (other.kind === 'null') return false
   // An object with one key can look like a wrapped value.
   if (branch.kind === 'map') return true
+
   if (branch.kind === 'record') {
     const [first, second] = branch.fields
-    return first !== undefined && !second && dropNamespace(first.name) === dropNamespace(nameBranch(other))
+    return (
+      first !== undefined &&
+      !second &&
+      dropNamespace(first.name) === dropNamespace(nameBranch(other))
+    )
   }
+
   return branch !== other && isTextOrNumber(branch) && isTextOrNumber(other)
 }
 
-const isTextOrNumber = (type: AvroType) => isScalar(type) && type.kind !== 'null' && type.kind !== 'boolean'
+const isTextOrNumber = (type: AvroType) =>
+  isScalar(type) && type.kind !== 'null' && type.kind !== 'boolean'
 
 /** Whether a decoded value needs the name of its branch to be encoded as the same value again. */
 export function needsWrapping(union: UnionType, branch: AvroType, value: unknown): boolean {
@@ -79,13 +93,17 @@ export function needsWrapping(union: UnionType, branch: AvroType, value: unknown
 }
 
 /** The branch that a value names, with or without its namespace, and the value inside. */
-export function unwrap({branches}: UnionType, value: unknown): {branch: AvroType; value: unknown} | undefined {
+export function unwrap(
+  {branches}: UnionType,
+  value: unknown,
+): {branch: AvroType; value: unknown} | undefined {
   if (!isMap(value)) return undefined
   const [key, ...others] = Object.keys(value)
   if (key === undefined || others.length > 0 || key === 'null') return undefined
 
   const exact = branches.filter((branch) => nameBranch(branch) === key)
-  const [branch, second] = exact.length > 0 ? exact : branches.filter((one) => dropNamespace(nameBranch(one)) === key)
+  const [branch, second] =
+    exact.length > 0 ? exact : branches.filter((one) => dropNamespace(nameBranch(one)) === key)
   return branch && !second ? {branch, value: value[key]} : undefined
 }
 

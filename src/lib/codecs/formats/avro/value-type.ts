@@ -1,7 +1,11 @@
 import type {ValueType} from '../../../expression/types.ts'
 import {type AvroType, nameBranch, type UnionType} from './types.ts'
 
-/** Describes the decoded values of a type for filters. @param known keeps a recursive type the same object */
+/**
+ * Describes the decoded values of a type for filters.
+ *
+ * @param known keeps a recursive type the same object
+ */
 export function toValueType(type: AvroType, known = new Map<AvroType, ValueType>()): ValueType {
   const valueType = known.get(type) ?? convert(type, (inner) => toValueType(inner, known))
   known.set(type, valueType)
@@ -13,7 +17,10 @@ type Convert = (type: AvroType) => ValueType
 function convert(type: AvroType, convertInner: Convert): ValueType {
   const {logical} = type
   if (logical?.isDecimal) return {kind: 'number'}
-  if (logical?.format) return {kind: 'text', format: logical.name.startsWith('timestamp') ? 'time' : undefined}
+  if (logical?.format) {
+    return {kind: 'text', format: logical.name.startsWith('timestamp') ? 'time' : undefined}
+  }
+
   switch (type.kind) {
     case 'null':
       return {kind: 'nil'}
@@ -30,7 +37,10 @@ function convert(type: AvroType, convertInner: Convert): ValueType {
     case 'map':
       return {kind: 'map', value: convertInner(type.values)}
     case 'record':
-      return {kind: 'object', fields: () => new Map(type.fields.map((field) => [field.name, convertInner(field.type)]))}
+      return {
+        kind: 'object',
+        fields: () => new Map(type.fields.map((field) => [field.name, convertInner(field.type)])),
+      }
     case 'union':
       return convertUnion(type, convertInner)
     default:
@@ -38,13 +48,17 @@ function convert(type: AvroType, convertInner: Convert): ValueType {
   }
 }
 
-function convertUnion({branches, isWrapped, overlaps}: UnionType, convertInner: Convert): ValueType {
+function convertUnion(
+  {branches, isWrapped, overlaps}: UnionType,
+  convertInner: Convert,
+): ValueType {
   const bare = branches.filter(({kind}) => !isWrapped || kind === 'null')
   const wrapped = branches.filter(({kind}, i) => kind !== 'null' && (isWrapped || overlaps[i]))
 
   const options = bare.map(convertInner)
   if (wrapped.length > 0) {
-    const fields = () => new Map(wrapped.map((branch) => [nameBranch(branch), convertInner(branch)]))
+    const fields = () =>
+      new Map(wrapped.map((branch) => [nameBranch(branch), convertInner(branch)]))
     options.push({kind: 'object', fields})
   }
   return {kind: 'union', options}

@@ -3,7 +3,14 @@ import {shortList} from '../../../output/human.ts'
 import {MAX_DEPTH, tooDeep} from '../../limits.ts'
 import {isMap} from './definitions.ts'
 import {type AvroScalar, convertDefault, convertScalar, type ScalarType} from './scalars.ts'
-import {type AvroField, type AvroType, Mismatch, nameBranch, type RecordType, type UnionType} from './types.ts'
+import {
+  type AvroField,
+  type AvroType,
+  Mismatch,
+  nameBranch,
+  type RecordType,
+  type UnionType,
+} from './types.ts'
 import {findCandidates, isScalar, unwrap} from './unions.ts'
 
 /** Pieces of a body, which are joined at the end. */
@@ -14,11 +21,17 @@ const NOTHING = Buffer.alloc(0)
 const END_OF_BLOCKS = Buffer.from([0])
 const SHOWN_KEY = 60
 
-/** Writes a value of JSON in the binary encoding of Avro. @throws Error that names the part that does not fit */
+/**
+ * Writes a value of JSON in the binary encoding of Avro.
+ *
+ * @throws Error that names the part that does not fit
+ */
 export function writeAvro(type: AvroType, value: unknown): Buffer {
   const result = new Writer(false).write(type, value, 0)
   if (result instanceof Mismatch) {
-    throw new Error(`${result.path.map((key) => cut(key, SHOWN_KEY)).join('.') || 'it'} ${result.problem}`)
+    throw new Error(
+      `${result.path.map((key) => cut(key, SHOWN_KEY)).join('.') || 'it'} ${result.problem}`,
+    )
   }
   return Buffer.concat(([result] as unknown[]).flat(Infinity) as Buffer[])
 }
@@ -44,11 +57,16 @@ class Writer {
           ? this.writeBlock(type.items, [...value.entries()], depth + 1)
           : Mismatch.wrong(type)
       case 'map':
-        return isMap(value) ? this.writeBlock(type.values, Object.entries(value), depth + 1) : Mismatch.wrong(type)
+        return isMap(value)
+          ? this.writeBlock(type.values, Object.entries(value), depth + 1)
+          : Mismatch.wrong(type)
       case 'union':
         return this.writeUnion(type, value, depth)
       default:
-        return writeScalar(type, this.isDefault ? convertDefault(type, value) : convertScalar(type, value))
+        return writeScalar(
+          type,
+          this.isDefault ? convertDefault(type, value) : convertScalar(type, value),
+        )
     }
   }
 
@@ -58,15 +76,18 @@ class Writer {
     const names = record.fields.map(({name}) => name)
     const unknown = Object.keys(value).find((key, i) => key !== names[i] && !names.includes(key))
     if (unknown !== undefined && !this.isDefault) {
-      return new Mismatch(`is not a field of ${record.name}, which has ${shortList(names).join(', ') || 'none'}`, [
-        unknown,
-      ])
+      return new Mismatch(
+        `is not a field of ${record.name}, which has ${shortList(names).join(', ') || 'none'}`,
+        [unknown],
+      )
     }
 
     const parts: Parts[] = []
     for (const field of record.fields) {
       const isGiven = Object.hasOwn(value, field.name)
-      const result = isGiven ? this.write(field.type, value[field.name], depth) : writeDefault(field, depth)
+      const result = isGiven
+        ? this.write(field.type, value[field.name], depth)
+        : writeDefault(field, depth)
       if (result instanceof Mismatch) return result.inside(field.name)
       parts.push(result)
     }
@@ -112,7 +133,9 @@ class Writer {
 
     const [first, second] = fitting
     if (first && !second) return first[1]
-    if (first) return new Mismatch(`fits ${[...fitting.keys()].join(' and ')}: write {"${first[0]}": …}`)
+    if (first) {
+      return new Mismatch(`fits ${[...fitting.keys()].join(' and ')}: write {"${first[0]}": …}`)
+    }
     if (wrapped && named) return named.inside(nameBranch(wrapped.branch))
     return explain(union, mismatches)
   }
@@ -127,14 +150,19 @@ class Writer {
 function explain(union: UnionType, [only, other]: Mismatch[]): Mismatch {
   if (only && !other) return only
   const hasRecords = only !== undefined && only.path.length > 0
-  return Mismatch.wrong(union, hasRecords ? 'it fits none; to see why, write {"TYPE": …}' : undefined)
+  return Mismatch.wrong(
+    union,
+    hasRecords ? 'it fits none; to see why, write {"TYPE": …}' : undefined,
+  )
 }
 
 function writeDefault(field: AvroField, depth: number): Result {
   if (field.default === undefined) return Mismatch.missing(field.type)
 
   const result = new Writer(true).write(field.type, field.default, depth)
-  return result instanceof Mismatch ? new Mismatch('is missing, and its default does not fit its type') : result
+  return result instanceof Mismatch
+    ? new Mismatch('is missing, and its default does not fit its type')
+    : result
 }
 
 function writeScalar({kind}: ScalarType, value: AvroScalar | Mismatch): Result {

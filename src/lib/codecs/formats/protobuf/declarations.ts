@@ -14,7 +14,10 @@ export type ProtoFile = {
   problem?: Error
 }
 
-/** The features of editions that change how a message is written: https://protobuf.dev/editions/features/ */
+/**
+ * The features of editions that change how a message is written:
+ * https://protobuf.dev/editions/features/
+ */
 export type Features = {
   field_presence: string
   enum_type: string
@@ -23,8 +26,15 @@ export type Features = {
   message_encoding: string
 }
 
-export type FieldJson = protobuf.IField & {extend?: string; keyType?: string; protoName?: string; jsonName?: string}
-export type EnumJson = protobuf.IEnum & {valuesOptions?: {[name: string]: {[option: string]: unknown}}}
+export type FieldJson = protobuf.IField & {
+  extend?: string
+  keyType?: string
+  protoName?: string
+  jsonName?: string
+}
+export type EnumJson = protobuf.IEnum & {
+  valuesOptions?: {[name: string]: {[option: string]: unknown}}
+}
 
 /** A message, enum or extension whose types are not looked up yet. */
 export type Declaration<Json = protobuf.IType | EnumJson> = {
@@ -47,7 +57,12 @@ const PROTO2: Features = {
   message_encoding: 'LENGTH_PREFIXED',
 }
 
-const EDITIONS: Features = {...PROTO2, enum_type: 'OPEN', repeated_field_encoding: 'PACKED', utf8_validation: 'VERIFY'}
+const EDITIONS: Features = {
+  ...PROTO2,
+  enum_type: 'OPEN',
+  repeated_field_encoding: 'PACKED',
+  utf8_validation: 'VERIFY',
+}
 
 const PROTO3: Features = {...EDITIONS, field_presence: 'IMPLICIT'}
 
@@ -62,7 +77,12 @@ export const createFile = (name: string, content: protobuf.INamespace = {}): Pro
 export function listDeclarations(files: ProtoFile[]): Declarations {
   const found: Declarations = {types: [], extensions: []}
 
-  function visit(parent: protobuf.INamespace, prefix: string, file: ProtoFile, inherited?: Features): void {
+  function visit(
+    parent: protobuf.INamespace,
+    prefix: string,
+    file: ProtoFile,
+    inherited?: Features,
+  ): void {
     for (const [shortName, json] of Object.entries(parent.nested ?? {})) {
       const name = prefix + shortName
       const features = {...(inherited ?? getDefaults(json)), ...json.options?.features}
@@ -84,7 +104,8 @@ function getDefaults(json: object): Features {
   return edition === 'proto3' ? PROTO3 : EDITIONS
 }
 
-export const isMessage = (type: Declaration): type is Declaration<protobuf.IType> => 'fields' in type.json
+export const isMessage = (type: Declaration): type is Declaration<protobuf.IType> =>
+  'fields' in type.json
 
 /** `Order` for `shop.Order`. */
 export const shorten = (name: string): string => name.slice(name.lastIndexOf('.') + 1)

@@ -1,7 +1,14 @@
 import {toInteger} from '../../../base/integers.ts'
 import {quote} from '../../../base/secrets.ts'
 import {type JsonObject, setKey} from './json-object.ts'
-import {type FieldType, type FindType, getField, type MessageType, NULL_VALUE, type ProtoField} from './model.ts'
+import {
+  type FieldType,
+  type FindType,
+  getField,
+  type MessageType,
+  NULL_VALUE,
+  type ProtoField,
+} from './model.ts'
 import {Notes} from './notes.ts'
 import {shortenFloat, shortenFloats} from './numbers.ts'
 import {createDefault, MessageReader, type Values} from './read.ts'
@@ -9,8 +16,8 @@ import {checkDepth, ValueCounter} from './reader.ts'
 import {type ProtoTime, printDuration, printFieldMask, printTimestamp} from './text-forms.ts'
 
 /**
- * `json` is the JSON format of Protobuf, and `defaults` adds the fields that have their default value. `inspect` also
- * adds the names of the schema, and has 64-bit integers as numbers.
+ * `json` is the JSON format of Protobuf, and `defaults` adds the fields that have their default
+ * value. `inspect` also adds the names of the schema, and has 64-bit integers as numbers.
  */
 export type DecodeMode = 'json' | 'defaults' | 'inspect'
 
@@ -61,7 +68,12 @@ export class BodyDecoder {
     }
   }
 
-  private convertFields(type: MessageType, values: Values, depth: number, result: JsonObject): JsonObject {
+  private convertFields(
+    type: MessageType,
+    values: Values,
+    depth: number,
+    result: JsonObject,
+  ): JsonObject {
     const missing = type.required.find(({name}) => values[name] === undefined)
     if (missing) throw new Error(`the required field ${missing.name} of ${type.name} is missing`)
 
@@ -77,11 +89,15 @@ export class BodyDecoder {
     return result
   }
 
-  /** In the order of the schema. The time does not depend on the number of optional fields that are absent. */
+  /**
+   * In the order of the schema. The time does not depend on the number of optional fields that are
+   * absent.
+   */
   private listShownFields(type: MessageType, values: Values): ProtoField[] {
     const hasDefaults = this.mode !== 'json'
     const fields = hasDefaults ? [...type.withoutPresence] : []
     let isSorted = true
+
     for (const name of Object.keys(values)) {
       const field = type.byName.get(name)
       const value = values[name]
@@ -91,6 +107,7 @@ export class BodyDecoder {
       isSorted &&= field.index > (fields.at(-1)?.index ?? -1)
       fields.push(field)
     }
+
     return isSorted ? fields : fields.sort((a, b) => a.index - b.index)
   }
 
@@ -161,7 +178,9 @@ export class BodyDecoder {
 
     const type = this.findType(url)
     if (!type) {
-      this.notes.add(`has an Any of the type ${quote(url)}, which the schema lacks, and shows its bytes as "@value"`)
+      this.notes.add(
+        `has an Any of the type ${quote(url)}, which the schema lacks, and shows its bytes as "@value"`,
+      )
       return {'@type': url, '@value': bytes.toString('base64')}
     }
 
@@ -171,9 +190,15 @@ export class BodyDecoder {
   }
 }
 
-const toTime = ({seconds = 0, nanos = 0}: Values): ProtoTime => ({seconds: Number(seconds), nanos: Number(nanos)})
+const toTime = ({seconds = 0, nanos = 0}: Values): ProtoTime => ({
+  seconds: Number(seconds),
+  nanos: Number(nanos),
+})
 
-/** For fields without presence, which are never messages. JSON prints -0 as 0, so it counts as the default. */
+/**
+ * For fields without presence, which are never messages. JSON prints -0 as 0, so it counts as the
+ * default.
+ */
 function isDefault(value: unknown): boolean {
   if (typeof value === 'object') return (value as {length?: number}).length === 0
   return value === '' || value === false || value === 0

@@ -39,7 +39,8 @@ const TEXT_FORMS = {
 }
 
 /**
- * Converts the JSON format of Protobuf to a body. The library's own conversion rounds numbers and drops some values.
+ * Converts the JSON format of Protobuf to a body. The library's own conversion rounds numbers and
+ * drops some values.
  *
  * @throws Error that names the place of a value that cannot be written exactly
  */
@@ -96,14 +97,24 @@ class MessageWriter {
   }
 
   private writeField(field: ProtoField, value: unknown, place: Place): void {
-    if (field.keyType) this.writeMap(field, field.keyType.kind, expectObject(value, place.path), place)
-    else if (field.isRepeated) this.writeList(field, value, place)
-    else if (field.hasPresence) this.writeTagged(field.number, field.wireType, field.type, value, place)
-    else this.writeUnlessDefault(field, value, place)
+    if (field.keyType) {
+      this.writeMap(field, field.keyType.kind, expectObject(value, place.path), place)
+    } else if (field.isRepeated) {
+      this.writeList(field, value, place)
+    } else if (field.hasPresence) {
+      this.writeTagged(field.number, field.wireType, field.type, value, place)
+    } else {
+      this.writeUnlessDefault(field, value, place)
+    }
   }
 
-  private writeUnlessDefault({number, wireType, type}: ProtoField, value: unknown, place: Place): void {
-    const isDefault = type.kind !== 'message' && isDefaultScalar(parseValue(type, value, place.path))
+  private writeUnlessDefault(
+    {number, wireType, type}: ProtoField,
+    value: unknown,
+    place: Place,
+  ): void {
+    const isDefault =
+      type.kind !== 'message' && isDefaultScalar(parseValue(type, value, place.path))
     if (!isDefault) this.writeTagged(number, wireType, type, value, place)
   }
 
@@ -120,7 +131,12 @@ class MessageWriter {
     if (field.isPacked) this.writer.ldelim()
   }
 
-  private writeMap(field: ProtoField, keyKind: ScalarName, map: JsonObject, {path, depth}: Place): void {
+  private writeMap(
+    field: ProtoField,
+    keyKind: ScalarName,
+    map: JsonObject,
+    {path, depth}: Place,
+  ): void {
     const keys = new Set<ProtoScalar>()
     for (const [text, value] of Object.entries(map)) {
       const key = parseKey(keyKind, text, path)
@@ -129,12 +145,21 @@ class MessageWriter {
 
       this.writeTag(field.number, WireType.Length).fork()
       writeScalar(this.writeTag(1, getWireType({kind: keyKind})), keyKind, key)
-      this.writeTagged(2, getWireType(field.type), field.type, value, {path: `${path}[${quote(text)}]`, depth})
+      this.writeTagged(2, getWireType(field.type), field.type, value, {
+        path: `${path}[${quote(text)}]`,
+        depth,
+      })
       this.writer.ldelim()
     }
   }
 
-  private writeTagged(number: number, wireType: number, type: FieldType, value: unknown, place: Place): void {
+  private writeTagged(
+    number: number,
+    wireType: number,
+    type: FieldType,
+    value: unknown,
+    place: Place,
+  ): void {
     this.writeTag(number, wireType)
     if (wireType === WireType.StartGroup && type.kind === 'message') {
       this.writeMessage(type, value, place)
@@ -161,7 +186,9 @@ class MessageWriter {
   private writeAny(any: MessageType, object: JsonObject, place: Place): void {
     if (Object.keys(object).length === 0) return
     const {'@type': url, ...content} = object
-    if (typeof url !== 'string') throw createError(place.path, 'an Any needs "@type", with the URL of its type')
+    if (typeof url !== 'string') {
+      throw createError(place.path, 'an Any needs "@type", with the URL of its type')
+    }
 
     const bytes = this.encodeAnyContent(url, content, place)
     this.writeField(getField(any, 1), url, place)
@@ -170,13 +197,27 @@ class MessageWriter {
 
   private encodeAnyContent(url: string, content: JsonObject, place: Place): Buffer {
     const {path} = place
-    if (Object.hasOwn(content, '@value')) return parseBytes(getOnlyValue(content, '@value', path), path)
+    if (Object.hasOwn(content, '@value')) {
+      return parseBytes(getOnlyValue(content, '@value', path), path)
+    }
 
     const type = this.findType(url)
-    if (!type) throw createError(path, `the schema lacks the type ${quote(url)}; give its bytes in base64 as "@value"`)
+    if (!type) {
+      throw createError(
+        path,
+        `the schema lacks the type ${quote(url)}; give its bytes in base64 as "@value"`,
+      )
+    }
+
     // Some implementations write an Empty like the other well-known types.
-    const isWrapped = type.form || (type.name === 'google.protobuf.Empty' && Object.hasOwn(content, 'value'))
-    return encodeBody(type, isWrapped ? getOnlyValue(content, 'value', path) : content, this.findType, place)
+    const isWrapped =
+      type.form || (type.name === 'google.protobuf.Empty' && Object.hasOwn(content, 'value'))
+    return encodeBody(
+      type,
+      isWrapped ? getOnlyValue(content, 'value', path) : content,
+      this.findType,
+      place,
+    )
   }
 }
 
@@ -189,6 +230,7 @@ function listMembers(type: MessageType, object: JsonObject, path: string): Membe
       const known = type.fields.map(({jsonName}) => jsonName)
       throw createError(path, `${type.name} has no field ${quote(key)}${suggestName(key, known)}`)
     }
+
     const earlier = members.get(field)
     if (earlier) throw createError(path, `${earlier.key} and ${key} are the same field`)
     members.set(field, {field, key, value})
@@ -196,7 +238,8 @@ function listMembers(type: MessageType, object: JsonObject, path: string): Membe
 
   const set = [...members.values()].filter(({field, value}) => value !== null || canBeNull(field))
   for (const {field, key} of set) {
-    const other = field.oneof && set.find((one) => one.field !== field && one.field.oneof === field.oneof)
+    const other =
+      field.oneof && set.find((one) => one.field !== field && one.field.oneof === field.oneof)
     if (other) throw createError(path, `only one of ${key} and ${other.key} can be set`)
   }
 
@@ -208,7 +251,9 @@ function listMembers(type: MessageType, object: JsonObject, path: string): Membe
 /** For all other fields, null means that they are not set. */
 function canBeNull({type, isRepeated, keyType}: ProtoField): boolean {
   if (isRepeated || keyType) return false
-  return type.kind === 'enum' ? type.name === NULL_VALUE : type.kind === 'message' && type.form === 'value'
+  return type.kind === 'enum'
+    ? type.name === NULL_VALUE
+    : type.kind === 'message' && type.form === 'value'
 }
 
 /** The number of the field of google.protobuf.Value for a value of JSON. */
@@ -220,12 +265,18 @@ function chooseValueField(value: unknown): number {
   return Array.isArray(value) ? 6 : 5
 }
 
-function parseValue(type: Exclude<FieldType, MessageType>, value: unknown, path: string): ProtoScalar {
+function parseValue(
+  type: Exclude<FieldType, MessageType>,
+  value: unknown,
+  path: string,
+): ProtoScalar {
   return type.kind === 'enum' ? parseEnum(type, value, path) : parseScalar(type.kind, value, path)
 }
 
 function expectObject(value: unknown, path: string): JsonObject {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
+    return value as JsonObject
+  }
   throw createValueError(path, value, 'is not an object')
 }
 

@@ -8,7 +8,8 @@ import {createFile, type ProtoFile} from './declarations.ts'
 import {parseSource} from './source.ts'
 
 /**
- * Reads a .proto file, a folder with such files, or a descriptor set, and all imports that can be found.
+ * Reads a .proto file, a folder with such files, or a descriptor set, and all imports that can be
+ * found.
  *
  * @throws CliError if the file that the user named cannot be read
  */
@@ -17,7 +18,8 @@ export async function readFiles(given: string, importPaths: string[]): Promise<P
   if (wrong !== undefined) throw new UsageError(`--import-path: ${quote(wrong)} is not a folder`)
 
   // As for protoc, the file may be named as an import would name it.
-  const path = [given, ...importPaths.map((folder) => join(folder, given))].find(existsSync) ?? given
+  const path =
+    [given, ...importPaths.map((folder) => join(folder, given))].find(existsSync) ?? given
   try {
     if (isFolder(path)) return readSources(listSources(path), importPaths)
     if (isSource(path)) return readSource(path, importPaths)
@@ -37,7 +39,9 @@ function readSource(path: string, importPaths: string[]): ProtoFile[] {
 
 function listSources(folder: string): string[] {
   const names = readdirSync(folder, {recursive: true, encoding: 'utf8'}).filter(isSource)
-  if (names.length === 0) throw new UsageError(`--schema: the folder ${quote(folder)} has no .proto file`)
+  if (names.length === 0) {
+    throw new UsageError(`--schema: the folder ${quote(folder)} has no .proto file`)
+  }
   return names.sort().map((name) => join(folder, name))
 }
 
@@ -59,6 +63,7 @@ function readSources(paths: string[], importPaths: string[]): ProtoFile[] {
       file.imports.push(imported)
     }
   }
+
   return [...files.values()]
 }
 
@@ -75,16 +80,22 @@ function parseFile(file: ProtoFile): string[] {
 }
 
 /**
- * Returns a function that finds an import: in the import paths, in the folder of the importing file and those above it,
- * anywhere in the folder of --schema, or in the current folder. All paths of files are absolute.
+ * Returns a function that finds an import: in the import paths, in the folder of the importing file
+ * and those above it, anywhere in the folder of --schema, or in the current folder. All paths of
+ * files are absolute.
  */
 function createImportFinder(named: string[], importPaths: string[]) {
   const byBaseName = new Map<string, string[]>()
-  for (const path of named) byBaseName.set(basename(path), [...(byBaseName.get(basename(path)) ?? []), path])
+  for (const path of named) {
+    byBaseName.set(basename(path), [...(byBaseName.get(basename(path)) ?? []), path])
+  }
 
   return (origin: string, target: string): string | undefined => {
     const above = listFoldersAbove(origin)
-    const matching = (byBaseName.get(basename(target)) ?? []).filter((path) => path.endsWith(sep + normalize(target)))
+    const matching = (byBaseName.get(basename(target)) ?? []).filter((path) =>
+      path.endsWith(sep + normalize(target)),
+    )
+
     const candidates = [
       ...[...importPaths, ...above].map((folder) => resolve(folder, target)),
       // Of several roots with this file, the nearest is meant.
@@ -107,7 +118,9 @@ function shortenPath(path: string): string {
 }
 
 function explainProblem(path: string, error: Error): CliError {
-  return error instanceof CliError ? error : new UsageError(`--schema: ${quote(path)} cannot be read: ${error.message}`)
+  return error instanceof CliError
+    ? error
+    : new UsageError(`--schema: ${quote(path)} cannot be read: ${error.message}`)
 }
 
 const isSource = (path: string): boolean => /\.proto$/i.test(path)

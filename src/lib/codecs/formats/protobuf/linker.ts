@@ -1,6 +1,13 @@
 import protobuf from 'protobufjs'
 import {CliError} from '../../../base/errors.ts'
-import {type Declaration, type EnumJson, type Features, type FieldJson, isMessage, shorten} from './declarations.ts'
+import {
+  type Declaration,
+  type EnumJson,
+  type Features,
+  type FieldJson,
+  isMessage,
+  shorten,
+} from './declarations.ts'
 import {
   type FieldType,
   getWireType,
@@ -17,8 +24,8 @@ import {WireType} from './reader.ts'
 type MessageDeclaration = Declaration<protobuf.IType>
 
 /**
- * Turns declarations into types. It looks up only what a message needs, so the imports of options, services and other
- * messages may be missing.
+ * Turns declarations into types. It looks up only what a message needs, so the imports of options,
+ * services and other messages may be missing.
  */
 export class Linker {
   private readonly names: Names
@@ -47,7 +54,9 @@ export class Linker {
       return link()
     } catch (error) {
       if (!(error instanceof CliError)) throw error
-      for (const declaration of [...this.messages.keys()].slice(complete)) this.messages.delete(declaration)
+      for (const declaration of [...this.messages.keys()].slice(complete)) {
+        this.messages.delete(declaration)
+      }
       return error
     }
   }
@@ -95,7 +104,9 @@ export class Linker {
 
     // Files of a folder that are never compiled together can use the same number.
     const fields = [...extensions.values()]
-    return fields.filter((field) => !fields.some((other) => other !== field && other.number === field.number))
+    return fields.filter(
+      (field) => !fields.some((other) => other !== field && other.number === field.number),
+    )
   }
 
   private linkField(declaration: Declaration<FieldJson>): ProtoField {
@@ -106,6 +117,7 @@ export class Linker {
     const isRepeated = json.rule === 'repeated'
     const isSingle = !isRepeated && !keyType
     const prefersPacked = json.options?.packed ?? features.repeated_field_encoding === 'PACKED'
+
     return {
       name,
       jsonName: json.jsonName ?? protobuf.util.jsonName(name),
@@ -175,7 +187,8 @@ function addFields(message: MessageType, fields: ProtoField[]): void {
 
 /** The name that protobufjs gives a field. Version 0.1.0 accepted it, so scripts may use it. */
 function toLibraryName({name, type, wireType}: ProtoField): string {
-  const isGroup = wireType === WireType.StartGroup && 'name' in type && shorten(type.name).toLowerCase() === name
+  const isGroup =
+    wireType === WireType.StartGroup && 'name' in type && shorten(type.name).toLowerCase() === name
   return isGroup ? protobuf.util.lcFirst(shorten(type.name)) : protobuf.util.camelCase(name)
 }
 
@@ -187,5 +200,6 @@ function createEnum({name, json, features}: Declaration<EnumJson>): ProtoEnum {
     numbers.set(printed, number)
     if (!names.has(number)) names.set(number, printed)
   }
+
   return {kind: 'enum', name, names, numbers, isClosed: features.enum_type === 'CLOSED'}
 }

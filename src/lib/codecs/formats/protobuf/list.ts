@@ -2,5 +2,7 @@
 export const MAX_LISTED = 10
 
 export function listFirst(items: (string | number)[]): string {
-  return items.length > MAX_LISTED ? `${items.slice(0, MAX_LISTED).join(', ')}, …` : items.join(', ')
+  return items.length > MAX_LISTED
+    ? `${items.slice(0, MAX_LISTED).join(', ')}, …`
+    : items.join(', ')
 }

@@ -81,7 +81,10 @@ export type FindType = (url: string) => MessageType | undefined
 
 type JsonForm = 'any' | 'duration' | 'fieldMask' | 'timestamp' | 'value' | 'wrapper'
 
-/** https://protobuf.dev/programming-guides/json/. A wrapper is written as the value of its only field. */
+/**
+ * https://protobuf.dev/programming-guides/json/. A wrapper is written as the value of its only
+ * field.
+ */
 export const JSON_FORMS = new Map<string, JsonForm>([
   ['google.protobuf.Any', 'any'],
   ['google.protobuf.Duration', 'duration'],

@@ -1,6 +1,13 @@
 import {UsageError} from '../../../base/errors.ts'
 import {BUILT_IN_FILES} from './built-in.ts'
-import {type Declaration, type FieldJson, getScope, listDeclarations, type ProtoFile, shorten} from './declarations.ts'
+import {
+  type Declaration,
+  type FieldJson,
+  getScope,
+  listDeclarations,
+  type ProtoFile,
+  shorten,
+} from './declarations.ts'
 import {listFirst} from './list.ts'
 import {JSON_FORMS} from './model.ts'
 
@@ -33,7 +40,9 @@ export class Names {
 
   /** The types with this name, which may lack the package or its first parts. */
   findBySuffix(name: string): Declaration[] {
-    return (this.typesByShortName.get(shorten(name)) ?? []).filter((type) => `.${type.name}`.endsWith(`.${name}`))
+    return (this.typesByShortName.get(shorten(name)) ?? []).filter((type) =>
+      `.${type.name}`.endsWith(`.${name}`),
+    )
   }
 
   findExtensions(message: Declaration): Declaration<FieldJson>[] {
@@ -54,7 +63,9 @@ export class Names {
     throw explainMissingType(typeName, field, file)
   }
 
-  /** Looks in the scope and those around it, as protoc does. Types that are not imported come last. */
+  /**
+   * Looks in the scope and those around it, as protoc does. Types that are not imported come last.
+   */
   private lookUp(typeName: string, scope: string, file: ProtoFile): Declaration | undefined {
     const candidates = listFullNames(typeName, scope).flatMap((name) => this.findExact(name))
     const isDirect = (type: Declaration) => type.file === file || file.imports.includes(type.file)
@@ -65,9 +76,12 @@ export class Names {
     const indirect = candidates.find((type) => reachable.includes(type.file))
     if (indirect) return indirect
 
-    // Like protobufjs, accept a name without its package, unless it can be that of a missing import.
+    // Like protobufjs, accept a name without its package, unless it can be that of a missing
+    // import.
     const mayLackPackage = candidates.length === 0 && reachable.every(isComplete)
-    const [only, ...others] = removeCopies(mayLackPackage ? this.findBySuffix(typeName) : candidates)
+    const [only, ...others] = removeCopies(
+      mayLackPackage ? this.findBySuffix(typeName) : candidates,
+    )
     return others.length === 0 ? only : undefined
   }
 }
@@ -103,13 +117,20 @@ function explainMissingType(typeName: string, field: string, file: ProtoFile): E
 
   const type = typeName.replace(/^\./, '')
   const needs = `--schema: the field ${field} needs the type ${type}`
-  const missing = file.missingImports.length > 0 ? file.missingImports : reachable.flatMap((one) => one.missingImports)
+  const missing =
+    file.missingImports.length > 0
+      ? file.missingImports
+      : reachable.flatMap((one) => one.missingImports)
   if (missing.length === 0) {
-    return new UsageError(`${needs}, which ${file.name} neither declares nor imports`, 'check the name and the imports')
+    return new UsageError(
+      `${needs}, which ${file.name} neither declares nor imports`,
+      'check the name and the imports',
+    )
   }
 
   const likely = selectLikelyImports([...new Set(missing)], type)
-  const imports = likely.length > 1 ? `the imports ${listFirst(likely)} were` : `the import ${likely[0]} was`
+  const imports =
+    likely.length > 1 ? `the imports ${listFirst(likely)} were` : `the import ${likely[0]} was`
   return new UsageError(
     `${needs}, but ${imports} not found`,
     'add the folder with --import-path, or use a descriptor set with all imports: ' +

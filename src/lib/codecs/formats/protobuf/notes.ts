@@ -1,6 +1,9 @@
 import {listFirst, MAX_LISTED} from './list.ts'
 
-/** Collects what the JSON of one body lacks. A body can have millions of faults, so only the first are kept. */
+/**
+ * Collects what the JSON of one body lacks. A body can have millions of faults, so only the first
+ * are kept.
+ */
 export class Notes {
   /** The numbers of unknown fields, by the name of their message. */
   private unknownFields?: Map<string, Set<number>>

@@ -6,11 +6,15 @@ const MAX_EXPONENT = 400
 
 export const NOT_FINITE = ['NaN', 'Infinity', '-Infinity']
 
-/** The value of a decimal text is `digits` times 10 to the `exponent`. The digits have no zeros at either end. */
+/**
+ * The value of a decimal text is `digits` times 10 to the `exponent`. The digits have no zeros at
+ * either end.
+ */
 type Decimal = {sign: string; digits: string; exponent: number}
 
 function parseDecimal(value: unknown): Decimal | undefined {
-  const canBeNumber = typeof value === 'number' || typeof value === 'bigint' || typeof value === 'string'
+  const canBeNumber =
+    typeof value === 'number' || typeof value === 'bigint' || typeof value === 'string'
   const match = canBeNumber && DECIMAL.exec(String(value))
   if (!match) return undefined
 
@@ -19,7 +23,11 @@ function parseDecimal(value: unknown): Decimal | undefined {
   let length = all.length
   while (all[length - 1] === '0') length--
   if (length === 0) return {sign, digits: '0', exponent: 0}
-  return {sign, digits: all.slice(0, length), exponent: Number(exponent) - fraction.length + all.length - length}
+  return {
+    sign,
+    digits: all.slice(0, length),
+    exponent: Number(exponent) - fraction.length + all.length - length,
+  }
 }
 
 /** Reads a whole number in any spelling, such as `"1.5e3"`. Undefined for all other values. */
@@ -28,11 +36,14 @@ export function parseWholeNumber(value: unknown): bigint | undefined {
   const decimal = parseDecimal(value)
   if (!decimal || decimal.exponent < 0) return undefined
   // No type has room for the result if the exponent is cut.
-  return BigInt(decimal.sign + decimal.digits) * 10n ** BigInt(Math.min(decimal.exponent, MAX_EXPONENT))
+  return (
+    BigInt(decimal.sign + decimal.digits) * 10n ** BigInt(Math.min(decimal.exponent, MAX_EXPONENT))
+  )
 }
 
 /**
- * Reads a float or double. Few fractions are exact in binary, so one fits if the nearest value has the same digits.
+ * Reads a float or double. Few fractions are exact in binary, so one fits if the nearest value has
+ * the same digits.
  *
  * @returns the value, or what is wrong with it
  */
@@ -52,7 +63,8 @@ export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): nu
   if (printed === value) return nearest
 
   const rounded = nearest.toPrecision(Math.min(decimal.digits.length, 100))
-  const isSame = (other?: Decimal) => other?.digits === decimal.digits && other.exponent === decimal.exponent
+  const isSame = (other?: Decimal) =>
+    other?.digits === decimal.digits && other.exponent === decimal.exponent
   if ([printed, nearest, rounded].map(parseDecimal).some(isSame)) return nearest
   return `does not fit a ${kind}; the nearest value is ${printed}`
 }

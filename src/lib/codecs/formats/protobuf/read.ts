@@ -1,11 +1,18 @@
 import {isUtf8} from 'node:buffer'
-import {type FieldType, getWireType, isPackable, type MessageType, type ProtoField, type ScalarName} from './model.ts'
+import {
+  type FieldType,
+  getWireType,
+  isPackable,
+  type MessageType,
+  type ProtoField,
+  type ScalarName,
+} from './model.ts'
 import type {Notes} from './notes.ts'
 import {checkDepth, joinHalves, Reader, type ValueCounter, WireType} from './reader.ts'
 
 /**
- * The values of a message by the names of its fields. Enums are numbers, 64-bit integers numbers or bigints, bytes
- * buffers, and maps have texts as keys.
+ * The values of a message by the names of its fields. Enums are numbers, 64-bit integers numbers or
+ * bigints, bytes buffers, and maps have texts as keys.
  */
 export type Values = {[name: string]: unknown}
 
@@ -24,7 +31,10 @@ export function createDefault({kind}: FieldType): unknown {
 
 const NO_BYTES = Buffer.alloc(0)
 
-/** Reads the bytes of one message. Unlike the library's decoder, it counts the values and notes all that it drops. */
+/**
+ * Reads the bytes of one message. Unlike the library's decoder, it counts the values and notes all
+ * that it drops.
+ */
 export class MessageReader {
   /** Whether any field was one of the schema. */
   hasKnownField = false
@@ -59,9 +69,15 @@ export class MessageReader {
       }
 
       reader.skip(tag, depth)
-      if (field) this.notes.add(`is shown without field ${field.number}, which has another type in ${type.name}`)
-      else this.notes.addUnknownField(type.name, tag >>> 3)
+      if (field) {
+        this.notes.add(
+          `is shown without field ${field.number}, which has another type in ${type.name}`,
+        )
+      } else {
+        this.notes.addUnknownField(type.name, tag >>> 3)
+      }
     }
+
     return values
   }
 
@@ -102,7 +118,9 @@ export class MessageReader {
     const kind = isEnum ? 'int32' : (field.type.kind as ScalarName)
 
     const outerEnd = reader.enter()
-    if (kind === 'float' || kind === 'double') this.readFloatingPoints(kind === 'float' ? 4 : 8, list)
+    if (kind === 'float' || kind === 'double') {
+      this.readFloatingPoints(kind === 'float' ? 4 : 8, list)
+    }
     while (reader.position < reader.end) {
       this.counter.add()
       const value = this.readScalar(kind, field)
@@ -111,17 +129,31 @@ export class MessageReader {
     reader.leave(outerEnd)
   }
 
-  /** Reads all complete numbers. Such lists are often long, and this loop is faster than the general one. */
+  /**
+   * Reads all complete numbers. Such lists are often long, and this loop is faster than the general
+   * one.
+   */
   private readFloatingPoints(size: 4 | 8, list: unknown[]): void {
     const {reader} = this
     const count = Math.floor((reader.end - reader.position) / size)
     this.counter.add(count)
 
-    const view = new DataView(reader.bytes.buffer, reader.bytes.byteOffset + reader.advance(count * size), count * size)
-    for (let i = 0; i < count; i++) list.push(size === 4 ? view.getFloat32(i * 4, true) : view.getFloat64(i * 8, true))
+    const view = new DataView(
+      reader.bytes.buffer,
+      reader.bytes.byteOffset + reader.advance(count * size),
+      count * size,
+    )
+    for (let i = 0; i < count; i++) {
+      list.push(size === 4 ? view.getFloat32(i * 4, true) : view.getFloat64(i * 8, true))
+    }
   }
 
-  private readEntry(field: ProtoField, keyType: {kind: ScalarName}, values: Values, depth: number): void {
+  private readEntry(
+    field: ProtoField,
+    keyType: {kind: ScalarName},
+    values: Values,
+    depth: number,
+  ): void {
     const {reader} = this
     let key = createDefault(keyType)
     let value: unknown
@@ -151,7 +183,9 @@ export class MessageReader {
     const {size} = map
     if (size === 0) values[field.name] = map
     map.set(String(key), value)
-    if (map.size === size) this.notes.add(`has a key twice in the map ${field.name}, and is shown with the last value`)
+    if (map.size === size) {
+      this.notes.add(`has a key twice in the map ${field.name}, and is shown with the last value`)
+    }
   }
 
   /** A closed enum treats a number without a name like an unknown field. */
@@ -168,7 +202,9 @@ export class MessageReader {
     if (type.kind !== 'message') return this.readScalar(type.kind, field)
 
     const values = earlier as Values | undefined
-    if (field.wireType === WireType.StartGroup) return this.read(type, depth + 1, field.number, values)
+    if (field.wireType === WireType.StartGroup) {
+      return this.read(type, depth + 1, field.number, values)
+    }
     const outerEnd = this.reader.enter()
     const message = this.read(type, depth + 1, 0, values)
     this.reader.leave(outerEnd)
@@ -217,12 +253,17 @@ export class MessageReader {
     }
   }
 
-  /** All implementations drop the upper bits, which a sender with a 64-bit field in its schema can have set. */
+  /**
+   * All implementations drop the upper bits, which a sender with a 64-bit field in its schema can
+   * have set.
+   */
   private read32Bits(field: ProtoField, isSigned: boolean): number {
     const low = this.reader.readVarint()
     const {high} = this.reader
     const fits = high === 0 || (isSigned && high === -1 && low < 0)
-    if (!fits) this.notes.add(`has a number in ${field.name} that is shown with only its lower 32 bits`)
+    if (!fits) {
+      this.notes.add(`has a number in ${field.name} that is shown with only its lower 32 bits`)
+    }
     return low
   }
 
@@ -234,10 +275,14 @@ export class MessageReader {
 
     const text = reader.bytes.toString('utf8', start, reader.position)
     // Invalid bytes become U+FFFD, which is faster to look for than to check all text.
-    if (!text.includes('\ufffd') || isUtf8(reader.bytes.subarray(start, reader.position))) return text
+    if (!text.includes('\ufffd') || isUtf8(reader.bytes.subarray(start, reader.position))) {
+      return text
+    }
 
     if (field.requiresUtf8) throw new Error(`the text in ${field.name} is not UTF-8`)
-    this.notes.add(`has text in ${field.name} that is not UTF-8, and is shown with \ufffd for its invalid bytes`)
+    this.notes.add(
+      `has text in ${field.name} that is not UTF-8, and is shown with \ufffd for its invalid bytes`,
+    )
     return text
   }
 }
@@ -255,11 +300,13 @@ const MAX_SHORT_TEXT = 12
 
 function readShortAscii(bytes: Buffer, start: number, end: number): string | undefined {
   if (end - start > MAX_SHORT_TEXT) return undefined
+
   let text = ''
   for (let position = start; position < end; position++) {
     const byte = bytes[position] ?? 0
     if (byte >= 0x80) return undefined
     text += String.fromCharCode(byte)
   }
+
   return text
 }

@@ -2,7 +2,14 @@ import {counted} from '../../../output/human.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../../limits.ts'
 
 /** https://protobuf.dev/programming-guides/encoding/ */
-export const WireType = {Varint: 0, Fixed64: 1, Length: 2, StartGroup: 3, EndGroup: 4, Fixed32: 5} as const
+export const WireType = {
+  Varint: 0,
+  Fixed64: 1,
+  Length: 2,
+  StartGroup: 3,
+  EndGroup: 4,
+  Fixed32: 5,
+} as const
 
 /** Counts the values of one body. */
 export class ValueCounter {
@@ -38,6 +45,7 @@ export class Reader {
     let {position} = this
     let low = 0
     let high = 0
+
     for (let shift = 0; shift < 70 && position < end; shift += 7) {
       const byte = bytes[position++] ?? 0
       const bits = byte & 0x7f
@@ -49,6 +57,7 @@ export class Reader {
       this.high = high
       return low
     }
+
     return this.fail(position < end ? 'a number has more than 10 bytes' : 'it ends within a field')
   }
 
@@ -80,7 +89,9 @@ export class Reader {
     return start
   }
 
-  /** Reads a length, and ends the current message after it. Returns the previous end, for `leave`. */
+  /**
+   * Reads a length, and ends the current message after it. Returns the previous end, for `leave`.
+   */
   enter(): number {
     const {end} = this
     const length = this.readLength()
@@ -99,7 +110,9 @@ export class Reader {
    * @param group the number of the field if the message is a group, otherwise 0
    */
   nextTag(group: number): number {
-    if (this.position >= this.end) return group === 0 ? 0 : this.fail(`the group ${group} has no end`)
+    if (this.position >= this.end) {
+      return group === 0 ? 0 : this.fail(`the group ${group} has no end`)
+    }
     const tag = this.readTag()
     return group !== 0 && tag === group * 8 + WireType.EndGroup ? 0 : tag
   }

@@ -13,11 +13,15 @@ export type ProtoScalar = string | number | bigint | boolean | Buffer
 const MAX_SHOWN = 60
 
 /** @param path the place in the body, such as `items[2].price`; empty for the body itself */
-export const createError = (path: string, problem: string): Error => new Error(path ? `${path}: ${problem}` : problem)
+export const createError = (path: string, problem: string): Error =>
+  new Error(path ? `${path}: ${problem}` : problem)
 
 export function createValueError(path: string, value: unknown, problem: string): Error {
   const text = typeof value === 'number' ? String(value) : toJson(value)
-  return createError(path, `${typeof value === 'string' ? quote(value) : cut(String(text), MAX_SHOWN)} ${problem}`)
+  return createError(
+    path,
+    `${typeof value === 'string' ? quote(value) : cut(String(text), MAX_SHOWN)} ${problem}`,
+  )
 }
 
 /** Adds the nearest name, or else all. */
@@ -27,15 +31,23 @@ export function suggestName(name: string, known: string[]): string {
   return known.length > 0 ? `; known: ${listFirst(known)}` : ''
 }
 
-/** Converts a value of JSON. @throws Error if the type does not have exactly this value */
+/**
+ * Converts a value of JSON.
+ *
+ * @throws Error if the type does not have exactly this value
+ */
 export function parseScalar(kind: ScalarName, value: unknown, path: string): ProtoScalar {
   switch (kind) {
     case 'string':
       if (typeof value !== 'string') throw createValueError(path, value, 'is not text')
-      if (!value.isWellFormed()) throw createValueError(path, value, 'has half of a surrogate pair, which is not UTF-8')
+      if (!value.isWellFormed()) {
+        throw createValueError(path, value, 'has half of a surrogate pair, which is not UTF-8')
+      }
       return value
     case 'bool':
-      if (typeof value !== 'boolean') throw createValueError(path, value, 'is neither true nor false')
+      if (typeof value !== 'boolean') {
+        throw createValueError(path, value, 'is neither true nor false')
+      }
       return value
     case 'bytes':
       return parseBytes(value, path)
@@ -67,7 +79,9 @@ export function parseBytes(value: unknown, path: string): Buffer {
     // Node skips characters that are not base64.
     const bytes = Buffer.from(value, 'base64')
     const standard = value.replaceAll('-', '+').replaceAll('_', '/')
-    if (standard.padEnd(Math.ceil(value.length / 4) * 4, '=') === bytes.toString('base64')) return bytes
+    if (standard.padEnd(Math.ceil(value.length / 4) * 4, '=') === bytes.toString('base64')) {
+      return bytes
+    }
   }
   throw createValueError(path, value, 'is not base64')
 }
@@ -96,7 +110,11 @@ export function isDefaultScalar(value: ProtoScalar): boolean {
   return value === '' || value === false || value === 0n || Object.is(value, 0)
 }
 
-export function writeScalar(writer: protobuf.Writer, kind: ScalarName | 'enum', value: ProtoScalar): void {
+export function writeScalar(
+  writer: protobuf.Writer,
+  kind: ScalarName | 'enum',
+  value: ProtoScalar,
+): void {
   // The library takes 64-bit integers as text. Each of its methods is for one of these types.
   const argument = typeof value === 'bigint' ? String(value) : value
   writer[kind === 'enum' ? 'int32' : kind](argument as never)

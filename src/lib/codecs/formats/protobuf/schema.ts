@@ -24,8 +24,8 @@ export class ProtoSchema {
   }
 
   /**
-   * Finds a message by its name, which may lack the package. Returns an error if the name is ambiguous, or the message
-   * needs a missing import.
+   * Finds a message by its name, which may lack the package. Returns an error if the name is
+   * ambiguous, or the message needs a missing import.
    */
   find(name: string): MessageType | CliError | undefined {
     const result = this.found.get(name) ?? this.choose(name)
@@ -58,24 +58,37 @@ export class ProtoSchema {
     if (!this.hasMessages()) return new UsageError(`--schema: ${quote(path)} has no messages`)
 
     const likely = prefer(prefer(this.listMessages(), isOutsideGoogle), isNamed)
-    return this.suggest(name === undefined ? 'needs the name of a message' : `has no message ${name}`, likely)
+    return this.suggest(
+      name === undefined ? 'needs the name of a message' : `has no message ${name}`,
+      likely,
+    )
   }
 
   private choose(name: string): MessageType | CliError | undefined {
     const exact = this.names.findExact(name.replace(/^\./, '')).filter(isMessage)
     const matching = exact.length > 0 ? exact : this.names.findBySuffix(name)
-    const likely = removeCopies(prefer(prefer(matching.filter(isMessage), isOutsideGoogle), isNamed)).filter(isMessage)
+    const likely = removeCopies(
+      prefer(prefer(matching.filter(isMessage), isOutsideGoogle), isNamed),
+    ).filter(isMessage)
     const [first] = likely
     if (likely.length < 2) return first && this.linker.link(first)
-    if (likely.some((type) => type.name !== first?.name)) return this.suggest(`has several messages ${name}`, likely)
+    if (likely.some((type) => type.name !== first?.name)) {
+      return this.suggest(`has several messages ${name}`, likely)
+    }
 
     const files = listFirst(likely.map(({file}) => file.name))
-    return new UsageError(`--schema: ${quote(this.path)} has different messages ${name}`, `name one file: ${files}`)
+    return new UsageError(
+      `--schema: ${quote(this.path)} has different messages ${name}`,
+      `name one file: ${files}`,
+    )
   }
 
   private suggest(problem: string, types: Declaration[]): CliError {
     const known = listFirst([...new Set(types.map(({name}) => name))])
-    return new UsageError(`--schema: ${quote(this.path)} ${problem}`, `write ${this.path}:NAME; known: ${known}`)
+    return new UsageError(
+      `--schema: ${quote(this.path)} ${problem}`,
+      `write ${this.path}:NAME; known: ${known}`,
+    )
   }
 
   private listMessages(): Declaration[] {

@@ -1,11 +1,13 @@
 import {parseNanoTime} from '../../../base/units.ts'
 
-// The well-known types that are text in JSON. Each `parse` returns undefined for text that is invalid or out of range.
+// The well-known types that are text in JSON. Each `parse` returns undefined for text that is
+// invalid or out of range.
 
 export type ProtoTime = {seconds: number; nanos: number}
 
 /** 0001-01-01T00:00:00Z to 9999-12-31T23:59:59Z. */
-const isTimestamp = (seconds: number): boolean => seconds >= -62_135_596_800 && seconds <= 253_402_300_799
+const isTimestamp = (seconds: number): boolean =>
+  seconds >= -62_135_596_800 && seconds <= 253_402_300_799
 
 /** 10,000 years. */
 const MAX_DURATION = 315_576_000_000
@@ -55,7 +57,9 @@ const parseFraction = (digits = ''): number => Number(digits.padEnd(9, '0'))
 
 export function printFieldMask(paths: string[]): string {
   const wrong = paths.find((path) => /^$|[A-Z,]|_(?![a-z])/.test(path))
-  if (wrong !== undefined) throw new Error(`the path ${JSON.stringify(wrong)} of a FieldMask cannot be written in JSON`)
+  if (wrong !== undefined) {
+    throw new Error(`the path ${JSON.stringify(wrong)} of a FieldMask cannot be written in JSON`)
+  }
   return paths.join(',').replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
 }
 

@@ -2,7 +2,10 @@ import type {ValueType} from '../../../expression/types.ts'
 import {type FieldType, getField, type MessageType, NULL_VALUE, type ProtoField} from './model.ts'
 import {NOT_FINITE} from './numbers.ts'
 
-const FLOATING_POINT: ValueType = {kind: 'union', options: [{kind: 'number'}, {kind: 'enum', names: NOT_FINITE}]}
+const FLOATING_POINT: ValueType = {
+  kind: 'union',
+  options: [{kind: 'number'}, {kind: 'enum', names: NOT_FINITE}],
+}
 
 /** The type of the value that filters see. */
 export function describeType(type: FieldType): ValueType {
@@ -10,7 +13,9 @@ export function describeType(type: FieldType): ValueType {
     case 'message':
       return describeMessage(type)
     case 'enum':
-      return type.name === NULL_VALUE ? {kind: 'nil'} : {kind: 'enum', names: [...type.names.values()]}
+      return type.name === NULL_VALUE
+        ? {kind: 'nil'}
+        : {kind: 'enum', names: [...type.names.values()]}
     case 'string':
     case 'bytes':
       return {kind: 'text'}
@@ -57,5 +62,7 @@ function describeField(field: ProtoField): ValueType {
   const type = describeType(field.type)
   if (field.keyType) return {kind: 'map', value: type}
   if (field.isRepeated) return {kind: 'list', item: type}
-  return field.hasPresence && !field.isRequired ? {kind: 'union', options: [type, {kind: 'nil'}]} : type
+  return field.hasPresence && !field.isRequired
+    ? {kind: 'union', options: [type, {kind: 'nil'}]}
+    : type
 }
