@@ -277,7 +277,8 @@ export function tooLarge(name: string, maxSize: number): CliError {
 export function makeFolder(path: string, mode?: number): string | undefined {
   if (statIfExists(path)?.isDirectory()) return undefined
   const parent = dirname(path)
-  const topmost = parent === path ? undefined : makeFolder(parent, mode)
+  // If the parent is a file, mkdir says so.
+  const topmost = parent === path || statIfExists(parent) ? undefined : makeFolder(parent, mode)
   try {
     mkdirSync(path, {mode})
   } catch (error) {

@@ -325,7 +325,7 @@ describe('places', () => {
     writeFileSync(join(home, 'file'), '')
     vi.stubEnv('XDG_CONFIG_HOME', join(home, 'file'))
     await expect(save('one')).rejects.toMatchObject({
-      message: expect.stringMatching(/^cannot save context "one": ENOTDIR/),
+      message: expect.stringMatching(/^cannot save context "one": .*not (in )?a folder/),
       hint: expect.stringContaining('XDG_CONFIG_HOME'),
       exitCode: 1,
     })

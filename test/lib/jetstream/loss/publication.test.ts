@@ -33,6 +33,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
   test('streams with generated limits delete what was estimated, and keep the new messages unless it says so', async () => {
     const {below} = generator(7)
     const maybe = (limit: number) => (below(2) === 0 ? limit : -1)
+    // After the last stream is deleted, the server removes the folder of the account, even if a new
+    // stream is using it.
+    await client.createStream('OTHER', {storage: 'file'})
     for (let round = 0; round < 150; round++) {
       const config = {
         storage: ['file', 'memory'][below(2)],
