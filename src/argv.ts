@@ -85,20 +85,9 @@ export function interpret(argv: string[], index: Index): Request {
   const start = readStart(argv, index.root, globals)
   const {node, id, leading, help, rest} = start
   const [word] = rest
-  if (id === '' && word === '--version') return {kind: 'version'}
-  if (id === '' && word === 'flags' && help) {
-    return argv.some(isJson) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
-  }
 
-  if (id === '' && help && word !== undefined && index.guides.includes(word)) {
-    if (rest.length > 1 || leading.some(isJson)) {
-      throw new UsageError(
-        `the guide ${word} takes no arguments or flags`,
-        `run: nats help ${word}`,
-      )
-    }
-    return {kind: 'guide', name: word}
-  }
+  const builtIn = id === '' ? interpretBuiltIn(argv, start, index.guides) : undefined
+  if (builtIn) return builtIn
 
   const ownFlags = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest
   const isOldBench =
@@ -121,6 +110,24 @@ export function interpret(argv: string[], index: Index): Request {
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
   return argv.length === leading.length ? {kind: 'help', id: ''} : {kind: 'incomplete', id}
+}
+
+/** Recognizes `--version`, `help flags` and `help GUIDE`, which are not commands. */
+function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Request | undefined {
+  const {leading, help, rest} = start
+  const [word] = rest
+  if (word === '--version') return {kind: 'version'}
+  if (!help || word === undefined) return undefined
+
+  if (word === 'flags') {
+    return argv.some(isJson) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
+  }
+
+  if (!guides.includes(word)) return undefined
+  if (rest.length > 1 || leading.some(isJson)) {
+    throw new UsageError(`the guide ${word} takes no arguments or flags`, `run: nats help ${word}`)
+  }
+  return {kind: 'guide', name: word}
 }
 
 /** Reads words until one belongs to the command, or is unknown. */

@@ -48,7 +48,7 @@ export async function main(argv: string[], session?: Session): Promise<number> {
 
     index ??= JSON.parse(readBuildFile('index.json')) as Index
     const request = interpret(argv, index)
-    if ('id' in request) await warnOfHiddenPlugin(request.id)
+    if ('id' in request) await warnOfHiddenPlugin(request.id, index)
 
     switch (request.kind) {
       case 'version':
@@ -98,37 +98,44 @@ export async function main(argv: string[], session?: Session): Promise<number> {
         flush()
         return ExitCode.Done
       }
-      default: {
-        const {renderHelp} = (await load('help')) as Help
-        const plugins = request.id
-          ? []
-          : ((await load('plugins')) as Plugins).listPlugins(index.root)
-
-        const text = await renderHelp(request.id, index, readBuildFile, plugins)
-        if (request.kind === 'incomplete') writeError(text)
-        else write(text)
-
-        flush()
-        return request.kind === 'incomplete' ? ExitCode.Usage : ExitCode.Done
-      }
+      default:
+        return await showHelp(request.id, index, request.kind === 'incomplete')
     }
   } catch (error) {
-    if (error instanceof OutputClosed) return ExitCode.Done
-
-    const described = describeError(error)
-    try {
-      if (error instanceof UnknownCommand) {
-        described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
-      }
-      const {printError} = await import('./lib/output/stdout.ts')
-      await printError(described)
-    } catch {
-      // For example when too many files are open.
-      writeError(`nats: error: ${described.message}\n`)
-    }
-
-    return described.exitCode
+    return reportError(error)
   }
+}
+
+/** The help of an incomplete command line goes to stderr, and is an error of usage. */
+async function showHelp(id: string, index: Index, isIncomplete: boolean): Promise<number> {
+  const {renderHelp} = (await load('help')) as Help
+  const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
+
+  const text = await renderHelp(id, index, readBuildFile, plugins)
+  if (isIncomplete) writeError(text)
+  else write(text)
+
+  flush()
+  return isIncomplete ? ExitCode.Usage : ExitCode.Done
+}
+
+/** Prints an error, and returns its exit code. */
+async function reportError(error: unknown): Promise<number> {
+  if (error instanceof OutputClosed) return ExitCode.Done
+
+  const described = describeError(error)
+  try {
+    if (error instanceof UnknownCommand) {
+      described.hint = ((await load('help')) as Help).suggest(error) ?? error.hint
+    }
+    const {printError} = await import('./lib/output/stdout.ts')
+    await printError(described)
+  } catch {
+    // For example when too many files are open.
+    writeError(`nats: error: ${described.message}\n`)
+  }
+
+  return described.exitCode
 }
 
 const names: Names['names'] = async (question) => ((await load('names')) as Names).names(question)
@@ -137,10 +144,10 @@ const completions = async (words: string[]) =>
   ((await load('complete')) as Completion).findCandidates(words, readBuildFile, names)
 
 /** A newer version of this program can have a command with the name of a plugin. */
-async function warnOfHiddenPlugin(id: string): Promise<void> {
+async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
   const [name = ''] = id.split(':', 1)
   if (!name || !mayHidePlugin(name)) return
-  const warning = ((await load('plugins')) as Plugins).hiddenPluginWarning(name, index!.root)
+  const warning = ((await load('plugins')) as Plugins).hiddenPluginWarning(name, root)
   if (warning) writeError(`nats: warning: ${warning}\n`)
 }
 

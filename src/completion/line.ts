@@ -29,94 +29,141 @@ export type CommandLine = {
   declared?: Pick<Flag & Arg, 'name' | 'helpValue' | 'options'>
 }
 
+/** Reads the help of a command, or of the global flags: `stream/info`, `global-flags`. */
+type ReadHelp = (name: string) => unknown
+
 /**
  * Parses an incomplete command line.
  *
  * @param words the words after the program's name; the last one may be empty
- * @param help reads the help of a command, or of the global flags: `stream/info`, `global-flags`
  */
-export function readLine(
-  words: string[],
-  root: Node,
-  help: (name: string) => unknown,
-): CommandLine {
-  const globalFlags = help('global-flags') as Record<string, Flag>
-  const given: GivenWords = {}
-  const give = (name: string, value: string | boolean) => {
-    given[name] = [...(given[name] ?? []), value]
-  }
+export function readLine(words: string[], root: Node, help: ReadHelp): CommandLine {
+  const reader = new LineReader(root, help)
+  for (const word of words.slice(0, -1)) reader.read(word)
+  return reader.finish(words.at(-1) ?? '')
+}
 
-  let node = root
-  let command: Command | undefined
-  let flags = globalFlags
-  let table = flagTable(flags)
-  let args = 0
+class LineReader {
+  private readonly root: Node
+  private readonly help: ReadHelp
+  private readonly globalFlags: Record<string, Flag>
 
+  private node: Node
+  private command: Command | undefined
+  private flags: Record<string, Flag>
+  /** The flags by the ways to write them. */
+  private table: ReturnType<typeof flagTable>
+
+  private readonly given: GivenWords = {}
+  private argumentCount = 0
   /** A flag whose value is the next word. */
-  let open: Flag | undefined
-  let onlyArguments = false
-  const argument = (): Arg | undefined => {
-    const all = Object.values(command?.args ?? {})
-    const repeated = all.findIndex(({multiple}) => multiple)
-    return all[repeated >= 0 ? Math.min(args, repeated) : args]
+  private openFlag: Flag | undefined
+  /** Whether `--` was read. */
+  private onlyArguments = false
+
+  constructor(root: Node, help: ReadHelp) {
+    this.root = root
+    this.help = help
+    this.globalFlags = help('global-flags') as Record<string, Flag>
+    this.node = root
+    this.flags = this.globalFlags
+    this.table = flagTable(this.flags)
   }
 
-  for (const word of words.slice(0, -1)) {
-    if (open) {
-      give(`--${open.name}`, word)
-      open = undefined
-    } else if (word === '--' && !onlyArguments) {
-      onlyArguments = true
-    } else if (isFlag(word) && !onlyArguments) {
-      const {written, attached} = flagWord(word)
-      const flag = table.get(written)
-      if (flag?.type === 'boolean') give(`--${flag.name}`, written !== `--no-${flag.name}`)
-      else if (flag && attached) give(`--${flag.name}`, word.slice(leadOf(word).length))
-      else if (flag) open = flags[flag.name]
+  /** Reads a word before the one at the cursor. */
+  read(word: string): void {
+    if (this.openFlag) {
+      this.addValue(`--${this.openFlag.name}`, word)
+      this.openFlag = undefined
+    } else if (this.onlyArguments || !isFlag(word)) {
+      this.readNameOrArgument(word)
+    } else if (word === '--') {
+      this.onlyArguments = true
     } else {
-      const name = own(node.names, word) ?? word
-      const next = args === 0 ? own(node.children, name) : undefined
-      if (next) {
-        node = next
-        if (!node.id) continue
-        command = help(node.id.replaceAll(':', '/')) as Command
-        flags = {...command.flags, ...globalFlags}
-        table = flagTableWithAliases(flags)
-      } else if (node !== root || word !== 'help') {
-        const arg = argument()
-        if (arg) give(arg.name, word)
-        args++
-      }
+      this.readFlag(word)
     }
   }
 
-  const last = words.at(-1) ?? ''
-  const line = {
-    node,
-    command,
-    flags: Object.values(flags),
-    given,
-    word: last,
-    lead: '',
-    isFlag: false,
-    isCommand: false,
+  /** Reads the word at the cursor. */
+  finish(word: string): CommandLine {
+    const line = {
+      node: this.node,
+      command: this.command,
+      flags: Object.values(this.flags),
+      given: this.given,
+      word,
+      lead: '',
+      isFlag: false,
+      isCommand: false,
+    }
+
+    if (this.openFlag) return {...line, declared: toDeclared(this.openFlag)}
+    if (this.onlyArguments) return {...line, declared: this.nextArgument()}
+    if (!word.startsWith('-')) {
+      return {...line, isCommand: this.argumentCount === 0, declared: this.nextArgument()}
+    }
+
+    const {written, attached} = flagWord(word)
+    const flag = attached ? this.table.get(written) : undefined
+    if (flag?.type !== 'option') return {...line, isFlag: true}
+
+    const {lead, value} = splitAttached(word)
+    return {...line, word: value, lead, declared: toDeclared(this.flags[flag.name]!)}
   }
 
-  const toDeclared = (flag: Flag) => ({...flag, name: `--${flag.name}`})
-  if (open) return {...line, declared: toDeclared(open)}
-  if (onlyArguments) return {...line, declared: argument()}
-  if (!last.startsWith('-')) return {...line, isCommand: args === 0, declared: argument()}
+  private readFlag(word: string): void {
+    const {written, attached} = flagWord(word)
+    const flag = this.table.get(written)
+    if (!flag) return
 
-  const {written, attached} = flagWord(last)
-  const flag = attached ? table.get(written) : undefined
-  if (flag?.type !== 'option') return {...line, isFlag: true}
+    const name = `--${flag.name}`
+    if (flag.type === 'boolean') this.addValue(name, written !== `--no-${flag.name}`)
+    else if (attached) this.addValue(name, splitAttached(word).value)
+    else this.openFlag = this.flags[flag.name]
+  }
 
-  const lead = leadOf(last)
-  return {...line, word: last.slice(lead.length), lead, declared: toDeclared(flags[flag.name]!)}
+  private readNameOrArgument(word: string): void {
+    const name = own(this.node.names, word) ?? word
+    const child = this.argumentCount === 0 ? own(this.node.children, name) : undefined
+    if (child) {
+      this.enter(child)
+      return
+    }
+    if (this.node === this.root && word === 'help') return
+
+    const argument = this.nextArgument()
+    if (argument) this.addValue(argument.name, word)
+    this.argumentCount++
+  }
+
+  /** Continues in a topic or command. */
+  private enter(node: Node): void {
+    this.node = node
+    if (!node.id) return
+
+    this.command = this.help(node.id.replaceAll(':', '/')) as Command
+    this.flags = {...this.command.flags, ...this.globalFlags}
+    this.table = flagTableWithAliases(this.flags)
+  }
+
+  /** A repeated argument takes all remaining words. */
+  private nextArgument(): Arg | undefined {
+    const all = Object.values(this.command?.args ?? {})
+    const repeated = all.findIndex(({multiple}) => multiple)
+    return all[repeated >= 0 ? Math.min(this.argumentCount, repeated) : this.argumentCount]
+  }
+
+  private addValue(name: string, value: string | boolean): void {
+    this.given[name] = [...(this.given[name] ?? []), value]
+  }
 }
 
 const isFlag = (word: string) => word.length > 1 && word.startsWith('-')
 
-/** The part of a word before the value of a flag: `--context=`, `-s`. */
-const leadOf = (word: string) =>
-  word.startsWith('--') ? word.slice(0, word.indexOf('=') + 1) : word.slice(0, 2)
+const toDeclared = (flag: Flag) => ({...flag, name: `--${flag.name}`})
+
+/** Splits a flag with a value in the same word, after `--context=` or `-s`. */
+function splitAttached(word: string): {lead: string; value: string} {
+  const at = word.startsWith('--') ? word.indexOf('=') + 1 : 2
+  return {lead: word.slice(0, at), value: word.slice(at)}
+}

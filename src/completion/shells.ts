@@ -116,29 +116,37 @@ export function readBashLine(line: string, breaks: string): BashLine {
     broken = 0
   }
 
-  for (let i = 0; i < line.length; i++) {
-    const char = line[i]!
-    if (quote === '' && /\s/.test(char)) {
+  const readUnquoted = (char: string) => {
+    if (/\s/.test(char)) {
       end()
-    } else if (quote === '' && /[<>]/.test(char)) {
+    } else if (/[<>]/.test(char)) {
       // A number before it is a file descriptor: 2>
       if (/^(\d+|&)$/.test(word)) begun = false
       end()
       isTarget = true
+    } else if (/["']/.test(char)) {
+      begun = true
+      quote = char
+      opened = word.length
     } else {
       begun = true
-      if (char === quote) {
-        quote = ''
-      } else if (char === '\\' && quote !== "'") {
-        const next = line[++i] ?? ''
-        word += quote === '' || '$`"\\'.includes(next) ? next : `\\${next}`
-      } else if (quote === '' && /["']/.test(char)) {
-        quote = char
-        opened = word.length
-      } else {
-        word += char
-        if (quote === '' && breaks.includes(char)) broken = word.length
-      }
+      word += char
+      if (breaks.includes(char)) broken = word.length
+    }
+  }
+
+  for (let i = 0; i < line.length; i++) {
+    const char = line.charAt(i)
+    if (char === '\\' && quote !== "'") {
+      const next = line.charAt(++i)
+      begun = true
+      word += quote === '' || '$`"\\'.includes(next) ? next : `\\${next}`
+    } else if (quote === '') {
+      readUnquoted(char)
+    } else if (char === quote) {
+      quote = ''
+    } else {
+      word += char
     }
   }
 

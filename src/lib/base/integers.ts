@@ -45,7 +45,10 @@ export const least = (a: Integer, b: Integer): Integer => (b < a ? b : a)
 
 export const greatest = (a: Integer, b: Integer): Integer => (b > a ? b : a)
 
-export const compareIntegers = (a: Integer, b: Integer): number => (a < b ? -1 : a > b ? 1 : 0)
+export function compareIntegers(a: Integer, b: Integer): number {
+  if (a < b) return -1
+  return a > b ? 1 : 0
+}
 
 /** The largest value, at least `least`. Math.max fails for very long lists. */
 export function largest(values: Iterable<number>, least = 0): number {

@@ -16,6 +16,8 @@ export type Login = {
   unused: string[]
 }
 
+type UserAndPassword = {user: Setting; password: Setting}
+
 /**
  * Chooses the credentials for a server, like the Go client:
  *
@@ -34,57 +36,82 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       : {sent: [], unused: []}
   }
 
-  const {user, password, token} = settings
+  const {user, password} = settings
   const pair = user && password ? {user, password} : undefined
   const login: Login = {sent: [], unused: []}
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
-    const from = describeSource(settings.server, 'server')
-    if (server.password === undefined) {
-      login.token = server.user
-      login.sent.push(`token in the URL (${from})`)
-    } else {
-      login.user = server.user
-      login.password = server.password
-      login.sent.push(`user "${server.user}" in the URL (${from})`)
-    }
-
-    if (pair) login.unused.push(`${describeSource(pair.user, 'user')}: the URL takes precedence`)
-    if (token) login.unused.push(`${describeSource(token, 'token')}: the URL takes precedence`)
+    addFromUrl(login, settings, server, pair)
   } else {
-    if (pair) {
-      login.user = pair.user.value
-      login.password = pair.password.value
-      const sources = new Set([
-        describeSource(pair.user, 'user'),
-        describeSource(pair.password, 'password'),
-      ])
-      login.sent.push(`user "${login.user}" (${[...sources].join(', ')})`)
-    }
-
-    if (token) {
-      login.token = token.value
-      const why = token.source.name.toLowerCase().endsWith('user')
-        ? ', a user without a password'
-        : ''
-      login.sent.push(`token (${describeSource(token, 'token')}${why})`)
-    }
-
-    if (server.user !== undefined) {
-      login.unused.push(
-        `the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`,
-      )
-    }
-
-    if (password && !user) {
-      login.unused.push(`${describeSource(password, 'password')}: no user is given`)
-    }
-
-    if (user && !password) {
-      login.unused.push(`${describeSource(user, 'user')}: no password is given`)
-    }
+    addFromSettings(login, settings, server, pair)
   }
 
+  addKey(login, settings, pair)
+  return login
+}
+
+function addFromUrl(
+  login: Login,
+  settings: Settings,
+  server: Server,
+  pair?: UserAndPassword,
+): void {
+  const {token} = settings
+  const from = describeSource(settings.server, 'server')
+  if (server.password === undefined) {
+    login.token = server.user
+    login.sent.push(`token in the URL (${from})`)
+  } else {
+    login.user = server.user
+    login.password = server.password
+    login.sent.push(`user "${server.user}" in the URL (${from})`)
+  }
+
+  if (pair) login.unused.push(`${describeSource(pair.user, 'user')}: the URL takes precedence`)
+  if (token) login.unused.push(`${describeSource(token, 'token')}: the URL takes precedence`)
+}
+
+function addFromSettings(
+  login: Login,
+  settings: Settings,
+  server: Server,
+  pair?: UserAndPassword,
+): void {
+  const {user, password, token} = settings
+  if (pair) {
+    login.user = pair.user.value
+    login.password = pair.password.value
+    const sources = new Set([
+      describeSource(pair.user, 'user'),
+      describeSource(pair.password, 'password'),
+    ])
+    login.sent.push(`user "${login.user}" (${[...sources].join(', ')})`)
+  }
+
+  if (token) {
+    login.token = token.value
+    const why = token.source.name.toLowerCase().endsWith('user')
+      ? ', a user without a password'
+      : ''
+    login.sent.push(`token (${describeSource(token, 'token')}${why})`)
+  }
+
+  if (server.user !== undefined) {
+    login.unused.push(
+      `the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`,
+    )
+  }
+
+  if (password && !user) {
+    login.unused.push(`${describeSource(password, 'password')}: no user is given`)
+  }
+
+  if (user && !password) {
+    login.unused.push(`${describeSource(user, 'user')}: no password is given`)
+  }
+}
+
+function addKey(login: Login, settings: Settings, pair?: UserAndPassword): void {
   for (const kind of ['creds', 'nsc', 'nkey', 'jwt'] as const) {
     const setting = settings[kind]
     if (!setting) continue
@@ -99,12 +126,10 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       login.sent.push(`${LABELS[kind]} (${describeSource(setting, kind)})`)
     }
   }
-
-  return login
 }
 
 /** Whether other credentials are used instead of those in the URL. */
-function overridesUrl({server, user, token}: Settings, pair: object | undefined): boolean {
+function overridesUrl({server, user, token}: Settings, pair?: UserAndPassword): boolean {
   if (pair && user?.source.from === 'context') return true
   const explicit = pair ? user : token
   return (

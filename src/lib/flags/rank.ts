@@ -24,4 +24,7 @@ export function rank<R>(rows: R[], {by, ties, reverse = false, top = Infinity}: 
   return kept.sort(compare(reverse ? -1 : 1))
 }
 
-const compareValues = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
+function compareValues<T>(a: T, b: T): number {
+  if (a < b) return -1
+  return a > b ? 1 : 0
+}

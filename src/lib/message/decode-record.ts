@@ -78,6 +78,12 @@ function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: s
 const isEntry = ({key, subject, data}: Fields): boolean =>
   key !== undefined && subject === undefined && data === undefined
 
+/** The header KV-Operation, by the operation of an entry. */
+const MARKERS = new Map<unknown, string>([
+  ['DELETE', 'DEL'],
+  ['PURGE', 'PURGE'],
+])
+
 /**
  * A deleted key is a message with a header. It does not delete older messages, as the original may
  * have done.
@@ -93,7 +99,7 @@ function readEntry(
   }
 
   const own = readHeaders(headers, hdrs) ?? []
-  const marker = operation === 'DELETE' ? 'DEL' : operation === 'PURGE' ? 'PURGE' : undefined
+  const marker = MARKERS.get(operation)
   const list: HeaderList = marker ? [['KV-Operation', marker], ...own] : own
   return {
     subject,

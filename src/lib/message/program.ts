@@ -69,9 +69,7 @@ export async function runProgram(
       child.on('error', (error: NodeJS.ErrnoException) =>
         end(error.code === 'ENOENT' ? 'no such program' : error.message),
       )
-      child.on('close', (code, signal) =>
-        end(code === 0 ? undefined : signal ? `killed by ${signal}` : `exit status ${code}`),
-      )
+      child.on('close', (code, signal) => end(describeFailure(code, signal)))
 
       // The program may exit without reading its input.
       child.stdin!.on('error', () => {})
@@ -80,6 +78,11 @@ export async function runProgram(
       end((error as Error).message)
     }
   })
+}
+
+function describeFailure(code: number | null, signal: NodeJS.Signals | null): string | undefined {
+  if (code === 0) return undefined
+  return signal ? `killed by ${signal}` : `exit status ${code}`
 }
 
 const SUBJECT = /\{\{\s*Subject\s*\}\}/g

@@ -200,15 +200,16 @@ export function compileFormat(
 
 function digits(value: bigint, base: number, {plus, space, precision = 1}: Flags): string {
   const text = (value < 0n ? -value : value).toString(base).padStart(precision, '0')
-  const sign = value < 0n ? '-' : plus ? '+' : space ? ' ' : ''
-  return sign + text
+  if (value < 0n) return `-${text}`
+  if (plus) return `+${text}`
+  return space ? ` ${text}` : text
 }
 
 function pad(text: string, width: number, kind: ValueKind, {minus, zero}: Flags): string {
   const missing = width - [...text].length
   if (missing <= 0) return text
   if (minus) return text + ' '.repeat(missing)
-  const sign = zero && kind === 'number' && /^[-+ ]/.test(text) ? text[0]! : ''
+  const sign = zero && kind === 'number' && /^[-+ ]/.test(text) ? text.charAt(0) : ''
   return sign + (zero ? '0' : ' ').repeat(missing) + text.slice(sign.length)
 }
 

@@ -258,10 +258,8 @@ export class LiveView<T extends object> {
     this.input?.off('keypress', this.take).pause()
   }
 
-  private readonly take = (text: string | undefined, {name = '', ctrl}: Key) => {
-    const isText = text !== undefined && /^[^\0-\u001f\u007f]/.test(text)
-    // Until the terminal is in raw mode, it changes Return to a line feed.
-    const key = ctrl ? `ctrl+${name}` : isText ? text : name === 'enter' ? 'return' : name
+  private readonly take = (text: string | undefined, pressed: Key) => {
+    const key = keyName(text, pressed)
 
     // Without raw mode, the terminal itself would send this signal to the whole process group.
     if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
@@ -328,4 +326,11 @@ export async function drawPlots(
   }
 
   await showLive(next, draw, {interval: INTERVAL_MS, interrupt})
+}
+
+function keyName(text: string | undefined, {name = '', ctrl}: Key): string {
+  if (ctrl) return `ctrl+${name}`
+  if (text !== undefined && /^[^\0-\u001f\u007f]/.test(text)) return text
+  // Until the terminal is in raw mode, it changes Return to a line feed.
+  return name === 'enter' ? 'return' : name
 }

@@ -60,10 +60,16 @@ function niceTop(value: number): number {
 
 /** At most 7 characters. */
 function label(value: number): string {
-  const [divisor, unit] =
-    value >= 1e9 ? [1e9, 'G'] : value >= 1e6 ? [1e6, 'M'] : value >= 1e5 ? [1e3, 'K'] : [1, '']
+  const {divisor, unit} = chooseUnit(value)
   const digits = unit === '' && value >= 1000 ? 0 : 2
   return `${(value / divisor).toFixed(digits)}${unit}`.padStart(LABEL - 2)
+}
+
+function chooseUnit(value: number): {divisor: number; unit: string} {
+  if (value >= 1e9) return {divisor: 1e9, unit: 'G'}
+  if (value >= 1e6) return {divisor: 1e6, unit: 'M'}
+  if (value >= 1e5) return {divisor: 1e3, unit: 'K'}
+  return {divisor: 1, unit: ''}
 }
 
 /** Wider plots are harder to read. */
@@ -118,7 +124,10 @@ function scale(
   const line = Array<string>(width + 1).fill('─')
   for (let power = from; power <= to; power++) {
     const at = Math.round(((power - from) / (to - from)) * width)
-    line[at] = power === from ? '├' : power === to ? '┤' : '┼'
+    if (power === from) line[at] = '├'
+    else if (power === to) line[at] = '┤'
+    else line[at] = '┼'
+
     const label = format(10 ** power)
     const start = Math.max(0, indent + (power === to ? at + 1 - textWidth(label) : at))
     if (textWidth(labels) + (labels ? 2 : 0) <= start) labels = pad(labels, start) + label

@@ -120,17 +120,16 @@ export async function runCommand(
   })
 
   return new Promise((resolve, reject) => {
-    child.once('error', (error: NodeJS.ErrnoException) => {
-      const absent = error.code === 'ENOENT'
-      const why = absent
-        ? 'no such command'
-        : error.code === 'EACCES'
-          ? 'not permitted to run it'
-          : error.message
-      reject(new CliError(`${command}: ${why}`, {exitCode: absent ? NOT_FOUND : CANNOT_RUN}))
-    })
+    child.once('error', (error) => reject(startError(command, error)))
     child.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal!]))
   })
+}
+
+function startError(command: string, {code, message}: NodeJS.ErrnoException): CliError {
+  if (code === 'ENOENT') return new CliError(`${command}: no such command`, {exitCode: NOT_FOUND})
+
+  const why = code === 'EACCES' ? 'not permitted to run it' : message
+  return new CliError(`${command}: ${why}`, {exitCode: CANNOT_RUN})
 }
 
 /**

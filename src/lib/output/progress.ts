@@ -156,11 +156,7 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
     : counted(done, 'message')
 
   const rate = `${number(Math.round(now))} msgs/s`.padStart(16)
-  const end = isBounded
-    ? left === Infinity
-      ? ''
-      : `  ${duration(Math.max(0, Math.ceil(left / 1000)) * 1000)} left`
-    : `  ${passed}`
+  const end = isBounded ? formatTimeLeft(left) : `  ${passed}`
 
   const plot = sparkline(speeds.slice(-MAX_VALUES))
   const text = `${start}${percent}${rate} `
@@ -191,4 +187,9 @@ function speed(from: Mark, to: Mark): number {
   return to.elapsed > from.elapsed
     ? (1000 * Math.max(0, to.done - from.done)) / (to.elapsed - from.elapsed)
     : 0
+}
+
+function formatTimeLeft(ms: number): string {
+  if (ms === Infinity) return ''
+  return `  ${duration(Math.max(0, Math.ceil(ms / 1000)) * 1000)} left`
 }

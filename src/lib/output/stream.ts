@@ -178,7 +178,8 @@ function kindOfOutput(fd: number): 'pipe' | 'socket' | undefined {
   // On Windows, pipes block too, and some outputs have no status.
   if (isWindows) return undefined
   const kind = fstatSync(fd)
-  return kind.isFIFO() ? 'pipe' : kind.isSocket() ? 'socket' : undefined
+  if (kind.isFIFO()) return 'pipe'
+  return kind.isSocket() ? 'socket' : undefined
 }
 
 /** Commands of fcntl on Linux. */

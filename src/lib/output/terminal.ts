@@ -95,12 +95,8 @@ export function hasColor(fd: 1 | 2): boolean {
 
 /** 80 without a terminal. */
 export function columns(): number {
-  const size = isOutputTerminal()
-    ? process.stdout.columns
-    : isErrorTerminal()
-      ? process.stderr.columns
-      : undefined
-  return size || 80
+  if (isOutputTerminal()) return process.stdout.columns || 80
+  return (isErrorTerminal() && process.stderr.columns) || 80
 }
 
 /** 24 without a terminal. */

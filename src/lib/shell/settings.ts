@@ -249,14 +249,15 @@ function find(action: string, written: string): FlagShape & {name: string} {
 function readFlags(words: string[]): Map<string, string[]> {
   const flags = new Map<string, string[]>()
   for (let i = 0; i < words.length; i++) {
-    const {written, attached} = flagWord(words[i]!)
+    const word = words[i]!
+    const {written, attached} = flagWord(word)
     const flag = find('set', written)
     const isOption = flag.type === 'option'
-    const value = attached
-      ? words[i]!.slice(written.length).replace(/^=/, '')
-      : isOption
-        ? words[++i]
-        : undefined
+
+    let value: string | undefined
+    if (attached) value = word.slice(written.length).replace(/^=/, '')
+    else if (isOption) value = words[++i]
+
     if (isOption && value === undefined) throw new UsageError(`set: ${written} needs a value`)
     flags.set(flag.name, value === undefined ? [written] : [written, value])
   }

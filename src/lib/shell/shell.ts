@@ -378,9 +378,15 @@ export const globalWords = (flags: GlobalFlags): string[] =>
       : [`--${name}`, String(value)]
   })
 
+/** The folder of a path with a slash at the end, or '' if the path names none. */
+function getFolderPrefix(path: string): string {
+  if (path.endsWith('/')) return path
+  return path.includes('/') ? `${dirname(path)}/` : ''
+}
+
 /** The files and folders that begin with a path. */
 function filesFor(path: string): string[] {
-  const folder = path.endsWith('/') ? path : path.includes('/') ? `${dirname(path)}/` : ''
+  const folder = getFolderPrefix(path)
   try {
     const entries = readdirSync(folder || '.', {withFileTypes: true})
     return entries

@@ -56,110 +56,165 @@ const WILDCARD = /(?<=\.)>(?=[\s;&|]|$)/y
  *
  * @throws Unfinished, UsageError
  */
-function split(text: string): Part[] {
-  const parts: Part[] = []
+const split = (text: string): Part[] => new Splitter(text).split()
+
+class Splitter {
+  private readonly text: string
+  private at = 0
+  private readonly parts: Part[] = []
+  private part: Part = {after: ';', from: 0, to: 0, words: []}
   /** The ends of here-documents, which begin in the next line. */
-  const documents: string[] = []
-  let at = 0
-  let part: Part = {after: ';', from: 0, to: 0, words: []}
-
+  private readonly documents: string[] = []
   /** The last pipe, `&&` or `||`, if no command follows yet. */
-  let open = ''
-  const take = (pattern: RegExp): string => {
-    pattern.lastIndex = at
-    const [found = ''] = pattern.exec(text) ?? []
-    at += found.length
-    return found
+  private pending = ''
+
+  constructor(text: string) {
+    this.text = text
   }
 
-  const word = (): string => {
-    const from = at
+  split(): Part[] {
     for (;;) {
-      if (take(PLAIN) || take(WILDCARD)) continue
-      if (!/['"\\]/.test(text[at] ?? '')) return text.slice(from, at)
-      at = quoteEnd(text, at)
+      this.take(BLANKS)
+      this.take(COMMENT)
+
+      const begin = this.at
+      const separator = this.take(SEPARATOR)
+      if (separator === '\n' && this.pending) continue
+
+      if (separator) {
+        this.endPart(begin, separator)
+        this.beginPart(separator)
+      } else if (this.at < this.text.length) {
+        this.readToken()
+      } else {
+        this.endPart(begin, '')
+        return this.parts
+      }
     }
   }
 
-  for (;;) {
-    take(BLANKS)
-    take(COMMENT)
-    const begin = at
-    const separator = take(SEPARATOR)
-    if (separator === '\n' && open) continue
+  private beginPart(separator: string): void {
+    const after = separator === '&&' || separator === '||' ? separator : ';'
+    this.pending = after === ';' ? '' : after
+    this.part = {after, from: this.at, to: this.at, words: []}
+  }
 
-    if (separator || at >= text.length) {
-      const isEmpty = part.words.length === 0 && part.operator === undefined
-      if (isEmpty && separator && separator !== '\n') {
-        throw new UsageError(`a command is missing before ${separator}`)
-      }
-      if (open) {
-        throw new Unfinished(`a command is missing after ${open}`, (line) =>
-          /^\s*[^\s#]/.test(line),
-        )
-      }
-
-      if (!isEmpty) parts.push({...part, to: begin})
-      if (separator === '\n') for (const end of documents.splice(0)) at = documentEnd(text, at, end)
-      if (documents.length > 0) throw unfinishedDocument(documents[0]!)
-      if (!separator) return parts
-
-      open = separator.length === 2 ? separator : ''
-      part = {after: open ? (separator as '&&') : ';', from: at, to: at, words: []}
-      continue
+  /** @param separator '' at the end of the text */
+  private endPart(to: number, separator: string): void {
+    const isEmpty = this.part.words.length === 0 && this.part.operator === undefined
+    if (isEmpty && separator && separator !== '\n') {
+      throw new UsageError(`a command is missing before ${separator}`)
     }
-
-    if (take(ALL_SUBJECTS)) {
-      open = ''
-      if (part.operator === undefined) part.words.push('>')
-      continue
-    }
-
-    const pipe = take(PIPE)
-    const redirection = pipe ? '' : take(REDIRECTION)
-    if (pipe || redirection) {
-      part.operator ??= begin
-      open = pipe
-      if (redirection.endsWith('>') && /^\s*-/.test(text.slice(at, at + 100))) {
-        part.problem ??= new UsageError('a flag follows >', "write the subject in quotes: '>'")
-      }
-
-      take(BLANKS)
-      // Without a word after it, `<<` shifts a number: `$((1 << 2))`.
-      if (/^\d*<<-?$/.test(redirection) && /['"\\\p{L}_]/u.test(text[at] ?? '')) {
-        documents.push(redirection.at(-1) + word().replace(/['"\\]/g, ''))
-      }
-
-      continue
-    }
-
-    if (text[at] === '&') {
-      at++
-      part.operator ??= begin
-      part.problem ??= new UsageError(
-        '& starts a background job, which does not work here',
-        'put the text in quotes; to run the line in your shell, begin it with !',
+    if (this.pending) {
+      throw new Unfinished(`a command is missing after ${this.pending}`, (line) =>
+        /^\s*[^\s#]/.test(line),
       )
-      continue
     }
 
-    const written = word()
-    open = ''
-    if (part.operator !== undefined) continue
+    if (!isEmpty) this.parts.push({...this.part, to})
+    if (separator === '\n') this.skipDocuments()
 
-    part.words.push(written)
-    if (/[<>]/.test(text[at] ?? '')) {
-      part.problem ??= new UsageError(
-        `${text[at]} is part of a word`,
+    const [document] = this.documents
+    if (document !== undefined) throw unfinishedDocument(document)
+  }
+
+  private skipDocuments(): void {
+    for (const end of this.documents.splice(0)) this.at = documentEnd(this.text, this.at, end)
+  }
+
+  /** Reads a word or an operator. */
+  private readToken(): void {
+    if (this.take(ALL_SUBJECTS)) {
+      this.pending = ''
+      if (this.part.operator === undefined) this.part.words.push('>')
+      return
+    }
+
+    const begin = this.at
+    if (this.readPipe() || this.readRedirection() || this.readAmpersand()) {
+      this.part.operator ??= begin
+    } else {
+      this.readWord()
+    }
+  }
+
+  private readPipe(): boolean {
+    const pipe = this.take(PIPE)
+    if (!pipe) return false
+
+    this.pending = pipe
+    return true
+  }
+
+  private readRedirection(): boolean {
+    const redirection = this.take(REDIRECTION)
+    if (!redirection) return false
+
+    this.pending = ''
+    if (redirection.endsWith('>') && /^\s*-/.test(this.text.slice(this.at, this.at + 100))) {
+      this.part.problem ??= new UsageError('a flag follows >', "write the subject in quotes: '>'")
+    }
+
+    this.take(BLANKS)
+    // Without a word after it, `<<` shifts a number: `$((1 << 2))`.
+    if (/^\d*<<-?$/.test(redirection) && /['"\\\p{L}_]/u.test(this.peek())) {
+      this.documents.push(redirection.at(-1) + this.takeWord().replace(/['"\\]/g, ''))
+    }
+
+    return true
+  }
+
+  private readAmpersand(): boolean {
+    if (this.peek() !== '&') return false
+
+    this.at++
+    this.part.problem ??= new UsageError(
+      '& starts a background job, which does not work here',
+      'put the text in quotes; to run the line in your shell, begin it with !',
+    )
+    return true
+  }
+
+  private readWord(): void {
+    const written = this.takeWord()
+    this.pending = ''
+    if (this.part.operator !== undefined) return
+
+    this.part.words.push(written)
+    if (/[<>]/.test(this.peek())) {
+      this.part.problem ??= new UsageError(
+        `${this.peek()} is part of a word`,
         'put the word in quotes, or a space before the redirection',
       )
     }
+  }
+
+  /** Returns the next word as it is written, and moves past it. */
+  private takeWord(): string {
+    const from = this.at
+    for (;;) {
+      if (this.take(PLAIN) || this.take(WILDCARD)) continue
+      if (!/['"\\]/.test(this.peek())) return this.text.slice(from, this.at)
+      this.at = quoteEnd(this.text, this.at)
+    }
+  }
+
+  /** Returns what a pattern matches at the current position, or '', and moves past it. */
+  private take(pattern: RegExp): string {
+    pattern.lastIndex = this.at
+    const [found = ''] = pattern.exec(this.text) ?? []
+    this.at += found.length
+    return found
+  }
+
+  private peek(): string {
+    return this.text.charAt(this.at)
   }
 }
 
 /** The position after a quoted text or an escaped character. */
 function quoteEnd(text: string, from: number): number {
-  const quote = text[from]!
+  const quote = text.charAt(from)
   if (quote === '\\') {
     if (from + 1 < text.length) return from + 2
     throw new Unfinished('nothing follows the \\ at the end', () => true)
@@ -234,10 +289,10 @@ export function unquote(written: string): Word {
   const home = HOME.exec(written)?.index
   let isQuoted = false
   for (let at = 0; at < written.length; at++) {
-    const character = written[at]!
-    const next = written[at + 1] ?? ''
-    PLAIN_TEXT.lastIndex = at
+    const character = written.charAt(at)
+    const next = written.charAt(at + 1)
 
+    PLAIN_TEXT.lastIndex = at
     const [plain] = PLAIN_TEXT.exec(written) ?? []
     if (plain) {
       add(plain)
@@ -253,21 +308,10 @@ export function unquote(written: string): Word {
       at++
     } else if (at === home) {
       add({variable: 'HOME'})
-    } else if (
-      character === '`' ||
-      (character === '$' && (isQuoted ? /[\w({[?!#*@$-]/ : /[\w({[?!#*@$'"-]/).test(next))
-    ) {
-      VARIABLE.lastIndex = at
-      const [whole, bare = '', braced] = VARIABLE.exec(written) ?? []
-      if (!whole) {
-        throw new UsageError(
-          `${character}${character === '$' ? next : ''} works only in your shell`,
-          "put the text in single quotes ('); to run the line in your shell, begin it with !nats",
-        )
-      }
-
-      add(NATS_NAMES.includes(bare) ? natsName(bare) : {variable: braced ?? bare})
-      at += whole.length - 1
+    } else if (beginsExpansion(character, next, isQuoted)) {
+      const {piece, length} = readVariable(written, at)
+      add(piece)
+      at += length - 1
     } else {
       add(character)
     }
@@ -275,6 +319,33 @@ export function unquote(written: string): Word {
 
   if (text || word.length === 0) word.push(text)
   return word
+}
+
+/** Whether a shell would replace the text that begins with these two characters. */
+function beginsExpansion(character: string, next: string, isQuoted: boolean): boolean {
+  if (character === '`') return true
+  if (character !== '$') return false
+  return /[\w({[?!#*@$-]/.test(next) || (!isQuoted && /['"]/.test(next))
+}
+
+/**
+ * Reads `$NAME` or `${NAME}`.
+ *
+ * @throws UsageError for any other expansion
+ */
+function readVariable(written: string, at: number): {piece: Piece; length: number} {
+  VARIABLE.lastIndex = at
+  const [whole, bare = '', braced] = VARIABLE.exec(written) ?? []
+  if (!whole) {
+    const start = written[at] === '$' ? written.slice(at, at + 2) : written[at]
+    throw new UsageError(
+      `${start} works only in your shell`,
+      "put the text in single quotes ('); to run the line in your shell, begin it with !nats",
+    )
+  }
+
+  const piece = NATS_NAMES.includes(bare) ? natsName(bare) : {variable: braced ?? bare}
+  return {piece, length: whole.length}
 }
 
 function natsName(name: string): string {
