@@ -75,15 +75,18 @@ export async function findCandidates(
   const {root} = read('index')
   const line = readLine(words, root, (name) => read(`help/${name}`))
   const {node, given, word, lead, declared} = line
-  if (line.isFlag) return select(flagsFor(line), word)
+  if (line.isFlag) return select(suggestFlags(line), word)
 
   const plugins = node === root ? listPlugins(root) : []
   // Only the plugin knows its arguments.
   if (!line.isCommand && plugins.some(({name}) => words.includes(name))) return 'files'
 
-  const commands = line.isCommand ? commandsFor(line, plugins) : []
+  const commands = line.isCommand ? suggestCommands(line, plugins) : []
   if (!declared) {
-    return select(line.command && !word && commands.length === 0 ? flagsFor(line) : commands, word)
+    return select(
+      line.command && !word && commands.length === 0 ? suggestFlags(line) : commands,
+      word,
+    )
   }
   if (declared.options) return select(declared.options, word, lead)
 
@@ -91,7 +94,7 @@ export async function findCandidates(
   const kind = findNameKind(node.id, name, helpValue)
   if (kind === 'file') return 'files'
   if (kind === 'folder') return 'folders'
-  if (kind === 'topic') return select(commandsFor({...line, node: root}, []), word)
+  if (kind === 'topic') return select(suggestCommands({...line, node: root}, []), word)
   if (!kind || kind === 'new') return select(commands, word)
 
   const found = await names({kind, word, given})
@@ -101,7 +104,7 @@ export async function findCandidates(
 }
 
 /** Commands, topics and plugins that can follow; their aliases only if no name matches. */
-function commandsFor({node, word}: CommandLine, plugins: Plugin[]): Candidate[] {
+function suggestCommands({node, word}: CommandLine, plugins: Plugin[]): Candidate[] {
   const shown = Object.entries(node.children).filter(([, {hidden}]) => !hidden)
   const named = [
     ...shown.map(([value, {summary: about}]) => ({value, about})),
@@ -112,7 +115,7 @@ function commandsFor({node, word}: CommandLine, plugins: Plugin[]): Candidate[] 
 }
 
 /** Flags that can still be given. `--no-…` is offered after `--n`. */
-function flagsFor({flags, given, word, command}: CommandLine): Candidate[] {
+function suggestFlags({flags, given, word, command}: CommandLine): Candidate[] {
   const isGiven = (name: string) =>
     given[`--${name}`]?.some((value) => value !== false) ||
     given[`--${name.replace(/^no-/, '')}`]?.includes(false)

@@ -56,7 +56,7 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const options = Object.entries(given).filter(([name]) => name.startsWith('--'))
   const flags = Object.fromEntries(options.map(([name, values]) => [name.slice(2), values.at(-1)]))
   const settings = resolveSettings(flags, process.env, contextInUse(flags))
-  const place = placeOf(word, given)
+  const place = readGivenNames(word, given)
   const file = cacheFile([settings, kind, place])
   const cached = readCache(file)
   if (cached && cached.age < FRESH_MS) return cached.names
@@ -72,10 +72,10 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   return isComplete || names.length > 0 ? names : (cached?.names ?? [])
 }
 
-type Place = ReturnType<typeof placeOf>
+type Place = ReturnType<typeof readGivenNames>
 
 /** The names on the command line that the requests need. */
-function placeOf(word: string, given: GivenWords) {
+function readGivenNames(word: string, given: GivenWords) {
   const first = (...names: string[]) =>
     names.flatMap((name) => given[name] ?? [])[0] as string | undefined
   return {

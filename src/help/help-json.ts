@@ -104,7 +104,7 @@ export function describeProgram(
     version: VERSION,
     exit_codes: exitCodes(),
     flags: describeFlags(read('help/global-flags')),
-    topics: topicsOf(path, node),
+    topics: listTopics(path, node),
     commands: (node.id ? [node.id] : idsBelow(node)).map(describe),
   }
 }
@@ -116,27 +116,27 @@ const idsBelow = ({children}: Node): string[] =>
   ])
 
 /** A topic and its subtopics. */
-function topicsOf(path: string[], node: Node): Program['topics'] {
+function listTopics(path: string[], node: Node): Program['topics'] {
   if (node.id || idsBelow(node).length === 0) return []
 
   const below = Object.entries(node.children).flatMap(([name, child]) =>
-    topicsOf([...path, name], child),
+    listTopics([...path, name], child),
   )
   if (path.length === 0) return below
   return [
-    {name: path.join(' '), aliases: aliasesOf(path, node.aliases), summary: node.summary},
+    {name: path.join(' '), aliases: qualifyAliases(path, node.aliases), summary: node.summary},
     ...below,
   ]
 }
 
 /** Commands declare aliases with their topic (`schema:check`), topics without. */
-const aliasesOf = (path: string[], aliases: string[]) =>
+const qualifyAliases = (path: string[], aliases: string[]) =>
   unlessEmpty(aliases.map((alias) => [...path.slice(0, -1), alias.split(':').at(-1)].join(' ')))
 
 function describeCommand(command: Command, output: Output[]): CommandHelp {
   return {
     name: words(command.id),
-    aliases: aliasesOf(command.id.split(':'), command.aliases),
+    aliases: qualifyAliases(command.id.split(':'), command.aliases),
     summary: command.summary,
     description: command.description,
     impact: command.impact,
@@ -147,7 +147,7 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
         required: required || undefined,
         values: options,
         repeatable: multiple || undefined,
-        default: textOf(value),
+        default: toOptionalText(value),
         description,
       }),
     ),
@@ -193,7 +193,7 @@ const describeFlags = (flags: Record<string, Flag>, impacts: ImpactOfFlags = {})
       // oclif knows neither defaults of boolean flags nor environment variables, so they are part
       // of the summary.
       default:
-        textOf(flag.default) ??
+        toOptionalText(flag.default) ??
         (type === 'boolean' ? summary.match(/ \(default (.*)\)/)?.[1] : undefined),
       env: summary.match(/ \[env: (\w+)/)?.[1],
       impact: impacts[name],
@@ -206,4 +206,4 @@ const shown = <T extends Flag | Arg>(declared: Record<string, T>): T[] =>
 
 const unlessEmpty = <T>(list: T[] = []) => (list.length > 0 ? list : undefined)
 
-const textOf = (value: unknown) => (value === undefined ? undefined : String(value))
+const toOptionalText = (value: unknown) => (value === undefined ? undefined : String(value))

@@ -7,7 +7,7 @@ type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 const HINT = 'save it as UTF-8'
 
 /** Detects the encoding by a byte order mark, or by the zero byte of UTF-16 without one. */
-function encodingOf([first, second]: Uint8Array): Encoding {
+function detectEncoding([first, second]: Uint8Array): Encoding {
   if ((first === 0xff && second === 0xfe) || (first && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second)) return 'utf-16be'
   return 'utf-8'
@@ -21,7 +21,7 @@ function encodingOf([first, second]: Uint8Array): Encoding {
  * @throws CliError with the first invalid line; characters are never replaced
  */
 export function decodeText(bytes: Uint8Array, name = 'the text'): string {
-  const encoding = encodingOf(bytes)
+  const encoding = detectEncoding(bytes)
   if (encoding !== 'utf-8') {
     return decodeUtf16(new TextDecoder(encoding, {fatal: true}), bytes, name)
   }
@@ -65,7 +65,7 @@ export async function* toUtf8(
 ): AsyncGenerator<Uint8Array> {
   let decoder: TextDecoder | undefined
   for await (const {chunk, isFirst} of withWholeStart(input)) {
-    const encoding = isFirst ? encodingOf(chunk) : undefined
+    const encoding = isFirst ? detectEncoding(chunk) : undefined
     if (encoding && encoding !== 'utf-8') decoder = new TextDecoder(encoding, {fatal: true})
     if (decoder) yield Buffer.from(decodeUtf16(decoder, chunk, name, true))
     else yield isFirst && startsWithMark(chunk) ? chunk.subarray(3) : chunk

@@ -34,7 +34,7 @@ export async function prepare(given: Settings): Promise<Prepared> {
   const logins = new Map(servers.map((server) => [server, chooseLogin(settings, server)]))
   const authenticators = new Map<Server, Authenticator>()
   for (const [server, login] of logins) {
-    authenticators.set(server, await authenticatorOf(login, settings))
+    authenticators.set(server, await createAuthenticator(login, settings))
   }
 
   return {
@@ -50,7 +50,7 @@ export async function prepare(given: Settings): Promise<Prepared> {
   }
 }
 
-async function authenticatorOf(login: Login, settings: Settings): Promise<Authenticator> {
+async function createAuthenticator(login: Login, settings: Settings): Promise<Authenticator> {
   const sign =
     login.key || settings.seed
       ? await (await import('./credentials.ts')).signer(login, settings)

@@ -56,7 +56,8 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
     failure,
   })
 
-  const passed = (stage: ConnectStage, result: StageResult) => note(stage, 'ok', detailOf(result))
+  const passed = (stage: ConnectStage, result: StageResult) =>
+    note(stage, 'ok', describeStage(result))
   const client = new Client({...prepared, passed}, server)
   let connection: NatsConnection
 
@@ -68,7 +69,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   }
 
   try {
-    note('login', 'ok', await userOf(connection, prepared, server))
+    note('login', 'ok', await describeUser(connection, prepared, server))
     const jetstream = await askJetStream(connection, prepared.settings)
     note('jetstream', jetstream.status, jetstream.detail)
     return {server: formatUrl(server), ok: true, steps}
@@ -81,7 +82,13 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   }
 }
 
-function detailOf({addresses, address, certificate, tls, info}: StageResult): ProbeStep['detail'] {
+function describeStage({
+  addresses,
+  address,
+  certificate,
+  tls,
+  info,
+}: StageResult): ProbeStep['detail'] {
   if (addresses) return {addresses}
   if (address) return {address}
 
@@ -105,7 +112,11 @@ function detailOf({addresses, address, certificate, tls, info}: StageResult): Pr
  * The user and account on the server. Servers before 2.10 do not report them, and they need
  * permissions.
  */
-async function userOf(connection: NatsConnection, {settings, logins}: Prepared, server: Server) {
+async function describeUser(
+  connection: NatsConnection,
+  {settings, logins}: Prepared,
+  server: Server,
+) {
   const sent = logins.get(server)?.sent.join(' and ') || 'nothing'
   try {
     const answer = await connection.request('$SYS.REQ.USER.INFO', '', {

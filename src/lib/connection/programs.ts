@@ -40,7 +40,7 @@ type Setting = {value: string}
 const profiles = new WeakMap<Setting, Promise<Profile>>()
 
 /** @param setting `nsc://OPERATOR/ACCOUNT/USER`; the scheme is optional */
-function profileOf(where: string, setting: Setting): Promise<Profile> {
+function loadProfileOnce(where: string, setting: Setting): Promise<Profile> {
   const {value} = setting
   const profile =
     profiles.get(setting) ?? loadProfile(where, value.includes('://') ? value : `nsc://${value}`)
@@ -63,7 +63,7 @@ async function loadProfile(where: string, url: string): Promise<Profile> {
 }
 
 export async function credsOfNsc(where: string, setting: Setting): Promise<string> {
-  const {user_creds: path} = await profileOf(where, setting)
+  const {user_creds: path} = await loadProfileOnce(where, setting)
   if (typeof path === 'string' && path !== '') return path
   throw new CliError(`${where}: nsc has no credentials for ${setting.value}`, {
     hint: 'see `nsc describe user`',
@@ -72,7 +72,7 @@ export async function credsOfNsc(where: string, setting: Setting): Promise<strin
 
 /** The servers of the user's operator, separated by commas. */
 export async function serversOfNsc(where: string, setting: Setting): Promise<string> {
-  const service = (await profileOf(where, setting)).operator?.service
+  const service = (await loadProfileOnce(where, setting)).operator?.service
   return (Array.isArray(service) ? service : [service])
     .filter((url) => typeof url === 'string')
     .join(',')

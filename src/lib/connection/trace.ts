@@ -26,7 +26,7 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
       if (!options?.reply?.startsWith(inbox)) return
       requests.set(options.reply, subject)
       if (requests.size > MAX_REQUESTS) requests.delete(requests.keys().next().value!)
-      show('>>>', subject, isKey(subject) ? sizeOf(payload) : bodyOf(payload))
+      show('>>>', subject, isKey(subject) ? formatSize(payload) : formatBody(payload))
     },
     received(subject, data, headers) {
       if (!subject.startsWith(inbox)) return
@@ -37,7 +37,9 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
         .replaceAll('\r\n', '\n')
       const request = requests.get(subject) ?? subject
       const payload = data.subarray(headers)
-      const body = isDirectGet(request) ? sizeOf(payload) : withoutValue(request, bodyOf(payload))
+      const body = isDirectGet(request)
+        ? formatSize(payload)
+        : withoutValue(request, formatBody(payload))
       show('<<<', request, [header, body].filter((part) => part !== '').join('\n'))
     },
   }
@@ -50,9 +52,9 @@ const isDirectGet = (request: string) => /\.DIRECT\.GET\.KV_/.test(request)
 const withoutValue = (request: string, body: string) =>
   /\.STREAM\.MSG\.GET\.KV_/.test(request) ? body.replace(/("data":")[^"]*/, `$1${MASK}`) : body
 
-const sizeOf = (payload: Uint8Array | string = '') => `(${Buffer.byteLength(payload)} bytes)`
+const formatSize = (payload: Uint8Array | string = '') => `(${Buffer.byteLength(payload)} bytes)`
 
-function bodyOf(payload: Uint8Array | string | undefined): string {
+function formatBody(payload: Uint8Array | string | undefined): string {
   if (payload === undefined) return ''
   const bytes = typeof payload === 'string' ? new TextEncoder().encode(payload) : payload
   const text = new TextDecoder().decode(bytes.subarray(0, MAX_SHOWN_BYTES))

@@ -4,7 +4,7 @@ type Args = {[name: string]: Arg}
 /**
  * The position of a repeatable argument after an optional one, which oclif refuses; otherwise -1.
  */
-function positionOf(args: Args): number {
+function findRepeatedPosition(args: Args): number {
   const list = Object.values(args)
   const position = list.findIndex(({multiple}) => multiple)
   return list.slice(0, Math.max(0, position)).some(({required}) => !required) ? position : -1
@@ -13,7 +13,7 @@ function positionOf(args: Args): number {
 /** Options for oclif that accept any number of words, so that `assignWords` can assign them. */
 export function acceptWords<O extends {args?: object}>(options: O): O {
   const args = (options.args ?? {}) as Args
-  if (positionOf(args) < 0) return options
+  if (findRepeatedPosition(args) < 0) return options
   const single = Object.entries(args).map(([name, arg]) => [name, {...arg, multiple: false}])
   // A spread would omit the options that a command inherits.
   return Object.assign(Object.create(options), {strict: false, args: Object.fromEntries(single)})
@@ -26,7 +26,7 @@ type Parsed = {args: object; raw: {type: string; input: string}[]}
  * too few, the last arguments get none.
  */
 export function assignWords(declared: object = {}, {args, raw}: Parsed): void {
-  const position = positionOf(declared as Args)
+  const position = findRepeatedPosition(declared as Args)
   const words = raw.filter(({type}) => type === 'arg').map(({input}) => input)
   if (position < 0 || words.length <= position) return
   const names = Object.keys(declared)

@@ -30,7 +30,7 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
   const anchors = new Map<string, Anchor>()
   let repeated = 0
 
-  const targetOf = (alias: Alias): Anchor | undefined => {
+  const resolveAlias = (alias: Alias): Anchor | undefined => {
     const anchor = anchors.get(alias.source)
     if (anchor?.size !== undefined) return anchor
 
@@ -48,7 +48,7 @@ export function replaceAliases(document: Document.Parsed, fault: Fault): void {
    */
   const visit = <T>(node: T): {node: T; size: number} => {
     if (isAlias(node)) {
-      const target = targetOf(node)
+      const target = resolveAlias(node)
       repeated += target?.size ?? 0
       return {node: (target?.node ?? node) as T, size: target?.size ?? 1}
     }

@@ -21,7 +21,7 @@ export function subjectMapping(
   if (wrong) throw new UsageError(`invalid mapping destination: ${quote(destination)} ${wrong}`)
 
   const parts: Part[] = (hasFullWildcard ? to.slice(0, -1) : to).map(
-    (token) => functionOf(token, from) ?? (() => token),
+    (token) => parseFunction(token, from) ?? (() => token),
   )
   const matches = matcher([source])
 
@@ -129,7 +129,7 @@ const isCall = (token: string): boolean =>
  *
  * @throws UsageError
  */
-function functionOf(token: string, source: string[]): Part | undefined {
+function parseFunction(token: string, source: string[]): Part | undefined {
   const [, short] = /^\$([+-]?\d+)$/.exec(token) ?? []
   if (short === undefined && !isCall(token)) return undefined
 

@@ -8,7 +8,7 @@ const ABANDONED_MS = 3600_000
 /** Characters of the original name. The limit for the whole name is 255 bytes. */
 const MAX_PREFIX = 40
 
-const prefixOf = (path: string) => `.${basename(path).slice(0, MAX_PREFIX)}.partial`
+const getPartialPrefix = (path: string) => `.${basename(path).slice(0, MAX_PREFIX)}.partial`
 
 /**
  * Returns the path of a new hidden file next to `path`, for data that replaces it when complete. If
@@ -16,7 +16,7 @@ const prefixOf = (path: string) => `.${basename(path).slice(0, MAX_PREFIX)}.part
  */
 export function partialPath(path: string): string {
   const owner = `${processSpace() ?? ''}-${process.pid}`
-  return join(dirname(path), `${prefixOf(path)}.${owner}.${randomUUID()}`)
+  return join(dirname(path), `${getPartialPrefix(path)}.${owner}.${randomUUID()}`)
 }
 
 /** Whether a name is that of a partial file. */
@@ -26,7 +26,7 @@ export const isPartial = (name: string): boolean =>
 /** Removes partial files of killed processes. It reads the whole folder. */
 export function removeAbandoned(path: string): void {
   const folder = dirname(path)
-  const prefix = prefixOf(path)
+  const prefix = getPartialPrefix(path)
   for (const name of filesIn(folder)) {
     const file = join(folder, name)
     if (name.startsWith(prefix) && isAbandoned(file)) rmSync(file, {force: true})

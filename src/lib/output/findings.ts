@@ -60,7 +60,7 @@ export async function renderFindings(
     Object.entries(checks).flatMap(([check, {title, why}]) => {
       const same = items.filter((item) => item.check === check)
       if (same.length === 0) return []
-      const lines = [...(why ? [why] : []), ...linesOf(same)].map((line) => `  ${line}\n`)
+      const lines = [...(why ? [why] : []), ...formatLines(same)].map((line) => `  ${line}\n`)
       return [styled`${label} ${bold(title)}\n${lines.join('')}`]
     }),
   )
@@ -76,7 +76,7 @@ export async function renderFindings(
 }
 
 /** Consecutive findings with the same command share one line for it. */
-function linesOf(findings: Note[]): string[] {
+function formatLines(findings: Note[]): string[] {
   const items = findings
     .slice(0, MAX_SHOWN)
     .map(({object, evidence, command}) => [`${object}: ${evidence}`, command])

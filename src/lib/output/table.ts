@@ -84,7 +84,7 @@ export function fitColumns(
   between: number,
 ): Fitted | undefined {
   const {head, rows, totals} = texts
-  const natural = widthsOf([head, ...rows, ...(totals ? [totals] : [])])
+  const natural = measureColumns([head, ...rows, ...(totals ? [totals] : [])])
   const widths = fitWidths(natural, head, options, available, between)
   if (!widths) return undefined
 
@@ -96,7 +96,7 @@ export function fitColumns(
   return {columns, head: shown(head), rows: rows.map(shown), totals: totals && shown(totals)}
 }
 
-function widthsOf(rows: string[][]): number[] {
+function measureColumns(rows: string[][]): number[] {
   const widths: number[] = []
   for (const row of rows) {
     for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, textWidth(cell))
@@ -246,7 +246,7 @@ function renderFrame(
   const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - inner)
   widths.push(widths.pop()! + missing)
 
-  const {chars, paint} = frameOf(colorScheme(), colors)
+  const {chars, paint} = createFrame(colorScheme(), colors)
   const table = new CliTable({
     chars,
     colWidths: widths,
@@ -276,7 +276,7 @@ function renderFrame(
  * The characters of a color scheme, and a function that colours lines between rows. Bars are
  * coloured already.
  */
-function frameOf(scheme: string, hasColors: boolean) {
+function createFrame(scheme: string, hasColors: boolean) {
   const color = hasColors && COLORS.find((known) => known === scheme)
   // chalk would have to be loaded, and a table is rendered synchronously.
   const paint = (line: string) => (color ? styleText(color, line, {validateStream: false}) : line)

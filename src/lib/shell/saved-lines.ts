@@ -6,14 +6,15 @@ import {mayHaveSecret} from './secret-lines.ts'
 const MAX_LINES = 1000
 
 /** The lines typed in a context, the newest last, in a file that only its owner can read. */
-const fileOf = (context = ''): string => join(dataHome(), 'nats', 'history', context || '.default')
+const getHistoryFile = (context = ''): string =>
+  join(dataHome(), 'nats', 'history', context || '.default')
 
 /**
  * The saved lines, the newest first. Earlier versions saved more secrets, which the next change
  * removes.
  */
 export const readHistory = (context: string | undefined): string[] =>
-  (readIfExists(fileOf(context)) ?? '')
+  (readIfExists(getHistoryFile(context)) ?? '')
     .split('\n')
     .filter((line) => line && !mayHaveSecret(line))
     .reverse()
@@ -36,6 +37,9 @@ export function remember(context: string | undefined, line: string): void {
   const lines = readHistory(context)
   if (saved === undefined || lines[0] === saved) return
   try {
-    writeOwnFile(fileOf(context), `${[saved, ...lines].slice(0, MAX_LINES).reverse().join('\n')}\n`)
+    writeOwnFile(
+      getHistoryFile(context),
+      `${[saved, ...lines].slice(0, MAX_LINES).reverse().join('\n')}\n`,
+    )
   } catch {}
 }

@@ -19,13 +19,15 @@ const FLAGS = flagTable(globalFlags)
 type Variables = {[name: string]: string | undefined}
 
 /** The variable of a flag, and its key in a context. */
-const placesOf = (flag: string): {env?: string; key?: string} =>
+const findSettingNames = (flag: string): {env?: string; key?: string} =>
   flag === 'tlsfirst'
     ? {key: 'tls_first'}
     : ((textSettings as {[flag: string]: object})[flag] ?? {})
 
 /** Settings that belong to a context, and must not be mixed with those of another one. */
-const ofContext = Object.keys(globalFlags).filter((flag) => placesOf(flag).key && flag !== 'colors')
+const ofContext = Object.keys(globalFlags).filter(
+  (flag) => findSettingNames(flag).key && flag !== 'colors',
+)
 
 /**
  * The settings of a shell: global flags for all commands, and the context as it was when the shell
@@ -107,7 +109,7 @@ export class ShellSettings {
       setVariables(keepContext(saved))
       for (const flag of [...ofContext, 'no-context']) {
         this.flags.delete(flag)
-        delete process.env[placesOf(flag).env ?? '']
+        delete process.env[findSettingNames(flag).env ?? '']
       }
       this.flags.set('context', ['--context', name])
     })
@@ -187,7 +189,7 @@ export class ShellSettings {
     const {words, env} = withoutSecrets(this.words, () => true)
     const {context} = this
     const added = [...this.flags].flatMap(([name, [written, value]]): [string, unknown][] => {
-      const {env: variable, key} = placesOf(name)
+      const {env: variable, key} = findSettingNames(name)
       return key && !variable ? [[key, value ?? !written!.startsWith('--no-')]] : []
     })
     if (added.length === 0) return {words, env}
@@ -214,7 +216,7 @@ export function withoutSecrets(
     const {written, attached} = flagWord(word)
     const flag = word.startsWith('-') ? FLAGS.get(written) : undefined
     const value = attached ? word.slice(written.length).replace(/^=/, '') : argv[i + 1]
-    const {env: variable} = placesOf(flag?.name ?? '')
+    const {env: variable} = findSettingNames(flag?.name ?? '')
 
     if (!flag || !variable || value === undefined || !isMoved(flag.name, value)) {
       words.push(word)

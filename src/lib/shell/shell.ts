@@ -345,15 +345,17 @@ export class Shell implements Session {
     const {last} = before
     const words = withoutProgram(before.words)
     const word = getWordText(unquote(last))
-    const found = await this.options.program.complete([...this.wordsFor(words), word])
+    const found = await this.options.program.complete([...this.toNatsWords(words), word])
     const own = words.length === 0 ? Object.keys(OWN).filter((name) => name.startsWith(word)) : []
-    const values = Array.isArray(found) ? found.map(({value}) => shellWord(value)) : filesFor(word)
+    const values = Array.isArray(found)
+      ? found.map(({value}) => shellWord(value))
+      : completePath(word)
     const all = [...own, ...values]
     return [all.length === 1 && !all[0]!.endsWith('/') ? [`${all[0]} `] : all, last]
   }
 
   /** The words of a `nats` command that takes the same names, for completion. */
-  private wordsFor([name, ...others]: string[]): string[] {
+  private toNatsWords([name, ...others]: string[]): string[] {
     if (name === 'use') return ['context', 'select', ...others]
     if (name === 'set' || name === 'unset') return others
     return [...this.settings.words, ...(name === undefined ? [] : [name]), ...others]
@@ -385,7 +387,7 @@ function getFolderPrefix(path: string): string {
 }
 
 /** The files and folders that begin with a path. */
-function filesFor(path: string): string[] {
+function completePath(path: string): string[] {
   const folder = getFolderPrefix(path)
   try {
     const entries = readdirSync(folder || '.', {withFileTypes: true})
