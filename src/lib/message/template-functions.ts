@@ -169,7 +169,7 @@ export function compileFormat(
       continue
     }
 
-    const verb = Object.hasOwn(VERBS, letter) ? VERBS[letter]! : undefined
+    const verb = Object.hasOwn(VERBS, letter) ? VERBS[letter] : undefined
     if (!verb) throw new Error(`printf has no ${directive}`)
     if (Math.max(Number(width), Number(precision ?? 0)) > MAX_WIDTH) {
       throw new Error(`printf: ${directive} is too wide`)

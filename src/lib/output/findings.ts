@@ -79,18 +79,18 @@ export async function renderFindings(
 function formatLines(findings: Note[]): string[] {
   const items = findings
     .slice(0, MAX_SHOWN)
-    .map(({object, evidence, command}) => [`${object}: ${evidence}`, command])
+    .map(({object, evidence, command}) => ({text: `${object}: ${evidence}`, command}))
   const [next] = findings.slice(MAX_SHOWN)
 
   if (next) {
-    const [, last] = items.at(-1)!
-    items.push([
-      `and ${number(findings.length - MAX_SHOWN)} more`,
-      next.command === last ? last : undefined,
-    ])
+    const last = items.at(-1)?.command
+    items.push({
+      text: `and ${number(findings.length - MAX_SHOWN)} more`,
+      command: next.command === last ? last : undefined,
+    })
   }
 
-  return items.flatMap(([text, command], i) =>
-    command && command !== items[i + 1]?.[1] ? [text!, `→ ${command}`] : [text!],
+  return items.flatMap(({text, command}, i) =>
+    command && command !== items[i + 1]?.command ? [text, `→ ${command}`] : [text],
   )
 }

@@ -23,9 +23,9 @@ function processGroups(): number[] {
  */
 export function isBackground(): boolean {
   try {
-    const [group, foreground] = processGroups()
+    const [group, foreground = 0] = processGroups()
     // This is negative without a controlling terminal.
-    return foreground! > 0 && foreground !== group
+    return foreground > 0 && foreground !== group
   } catch {
     // Windows has no process groups.
     return false
