@@ -44,6 +44,7 @@ import {bundling} from './bundling.mjs'
 import {describeCommands} from './describe.mjs'
 import {findBundledPackages, renderLicences} from './licences.mjs'
 import {writeManPages} from './man.mjs'
+import {checkAllRulesMatched} from './slim.mjs'
 
 const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
@@ -92,6 +93,8 @@ async function stage() {
   await writeAll(descriptions)
 
   const main = await bundleAlone('main')
+  checkAllRulesMatched()
+
   const hash = createHash('sha256').update(main.text)
   for (const [path, text] of [...files, ...descriptions]) hash.update(`${path}\0${text}\0`)
   const id = hash.digest('hex').slice(0, 16)

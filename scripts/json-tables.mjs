@@ -31,7 +31,8 @@ export function jsonTables(outputs, {page, table, prose}) {
   const inlineObjects = (type) => {
     if (isShared(type)) return []
     if (type.kind === 'object') {
-      return type.members.length > 0 ? [type] : type.others ? inlineObjects(type.others) : []
+      if (type.members.length > 0) return [type]
+      return type.others ? inlineObjects(type.others) : []
     }
     return [...(type.parts ?? []), ...(type.items ? [type.items] : [])].flatMap(inlineObjects)
   }

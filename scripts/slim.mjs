@@ -10,10 +10,12 @@ const here = (file) => join(import.meta.dirname, 'slim', file)
 const OCLIF_UNUSED =
   /^(node:readline|clean-stack|indent-string|wrap-ansi|(\.\.?\/)+(config|help|help\/index|help\/util|ux|ux\/list|ux\/theme|ux\/write|logger|screen|performance|handle|warn|errors\/pretty-print|util\/fs))$/
 
+/** Files whose text is changed. */
+const OCLIF_COMMAND = /@oclif[\\/]core[\\/]lib[\\/]command\.js$/
+const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
+
 /** Modules by name and importer, with their replacements. */
 const REPLACED = [
-  // Checks that a file exists, for flags that this program does not have.
-  [/^node:fs\/promises$/, /@oclif[\\/]core[\\/]lib[\\/]util[\\/]fs/, 'file-status.cjs'],
   // Signatures: node:crypto is a hundred times faster.
   [/^\.\/nacl$/, /@nats-io[\\/]nkeys/, 'nacl.cjs'],
   // src/lib/output/terminal.ts decides about colours.
@@ -34,9 +36,24 @@ const REPLACED = [
     /prom-client/,
     'unused.cjs',
   ],
-  // src/lib/wire/transport.ts handles TLS and name resolution.
-  [/^node:(tls|dns)$/, /@nats-io[\\/]transport-node/, 'unused.cjs'],
 ]
+
+/** The rules that have not matched yet, in any build of this process. */
+const unmatched = new Set([OCLIF_UNUSED, OCLIF_COMMAND, FZSTD, ...REPLACED.map(([name]) => name)])
+
+/**
+ * Call this after the last bundle. A rule stops matching when a library renames a module, which
+ * would then be bundled unnoticed.
+ *
+ * @throws if a rule has not matched
+ */
+export function checkAllRulesMatched() {
+  if (unmatched.size === 0) return
+  const rules = [...unmatched].join('\n')
+  throw new Error(
+    `these rules of scripts/slim.mjs match no module; correct or remove them:\n${rules}`,
+  )
+}
 
 /** An esbuild plugin that replaces these modules. */
 export const slim = {
@@ -46,18 +63,22 @@ export const slim = {
       if (!/@oclif[\\/]core[\\/]lib/.test(importer)) return undefined
       // The parser's own ./help is needed.
       if (path === './help' && /[\\/]parser[\\/]/.test(importer)) return undefined
+      unmatched.delete(OCLIF_UNUSED)
       return {path: here('oclif.cjs')}
     })
 
     for (const [filter, asking, file] of REPLACED) {
-      build.onResolve({filter}, ({importer}) =>
-        asking.test(importer) ? {path: here(file)} : undefined,
-      )
+      build.onResolve({filter}, ({importer}) => {
+        if (!asking.test(importer)) return undefined
+        unmatched.delete(filter)
+        return {path: here(file)}
+      })
     }
 
     // oclif listens to errors of stdout, for which Node and Bun open it as a stream. Bun then
     // leaves a shared stdout non-blocking, so that other programs fail.
-    build.onLoad({filter: /@oclif[\\/]core[\\/]lib[\\/]command\.js$/}, async ({path}) => {
+    build.onLoad({filter: OCLIF_COMMAND}, async ({path}) => {
+      unmatched.delete(OCLIF_COMMAND)
       const text = await readFile(path, 'utf8')
       const contents = text.replace(/^process\.stdout\.on\(.*?^\}\);$/ms, '')
       if (contents === text) throw new Error(`${path} no longer listens to errors of stdout`)
@@ -66,7 +87,8 @@ export const slim = {
 
     // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it
     // busy for a minute.
-    build.onLoad({filter: /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/}, async ({path}) => {
+    build.onLoad({filter: FZSTD}, async ({path}) => {
+      unmatched.delete(FZSTD)
       const text = await readFile(path, 'utf8')
       const check =
         'if (oubt + ml > spl || spl + ll > buf.length) throw new RangeError("block too large");'

@@ -1,1 +1,0 @@
-exports.stat = (path) => require('node:fs').promises.stat(path)
