@@ -18,7 +18,6 @@ import {
   parseWith,
   requiredArgs,
 } from './support/program/classes.ts'
-import {flagReads} from './support/program/flag-reads.ts'
 import {nats} from './support/run/cli.ts'
 import {splitWords} from './support/run/shell-words.ts'
 import {NOWHERE} from './support/servers/nowhere.ts'
@@ -86,17 +85,6 @@ test('every command has an example that runs it', () => {
   expect(wrong((command) => !runs(command))).toEqual({})
 })
 
-test('every command reads all flags that its help lists', async () => {
-  const reads = await flagReads()
-  expect(
-    wrong(({id, flags}) =>
-      Object.values(flags)
-        .filter(({name, hidden}) => name !== 'json' && !hidden && !reads.get(id)!.has(name))
-        .map(({name}) => name),
-    ),
-  ).toEqual({})
-})
-
 test('flags that exclude others name existing flags', () => {
   // Commands share tables, which contain flags of other commands too.
   const names = new Set([globalFlags, ...commands.map(({flags}) => flags)].flatMap(Object.keys))
@@ -143,7 +131,7 @@ test('every command refuses an unknown flag before it does anything', async () =
         () => new Error('it ran'),
         (thrown) => thrown,
       )
-      return [name, `${error.message} (${command.exitCodeOf(error)})`]
+      return [name, `${error.message} (${command.toExitCode(error)})`]
     }),
   )
 

@@ -1077,8 +1077,20 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   ],
 }
 
-test('this file covers every command', () =>
-  expect(Object.keys(COMMANDS).sort()).toEqual(commands.map(({id}) => id).sort()))
+test('this file covers every command', () => {
+  const ids = commands.map(({id}) => id)
+  const missing = ids
+    .filter((id) => !(id in COMMANDS))
+    .map(
+      (id) =>
+        `Add '${id}': [[[SLY]]] to COMMANDS in test/hostile.test.ts, with arguments that make ` +
+        'the command print SLY or EVIL, for example in an error about an invalid name',
+    )
+  const removed = Object.keys(COMMANDS)
+    .filter((id) => !ids.includes(id))
+    .map((id) => `Remove '${id}' from COMMANDS in test/hostile.test.ts: there is no such command`)
+  expect([...missing, ...removed]).toEqual([])
+})
 
 test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id, cases) => {
   for (const [args, more = {}] of cases) {

@@ -23,6 +23,10 @@ const SHAPES: {[id: string]: Output[]} = JSON.parse(
 
 /** Command lines that together print every kind of JSON. */
 const COMMANDS = [
+  'nats apply -f base.yaml --yes --json',
+  'nats diff -f base.yaml --json',
+  'nats export --json',
+  'nats cheat --json',
   'nats publish orders.new hello -H A:1 --json',
   'nats subscribe orders.new --count 1 --json',
   'nats subscribe "orders.>" --count 8 --report-subjects --json',
@@ -34,6 +38,10 @@ const COMMANDS = [
   'nats bench run plan.yaml --dry-run --json',
   'nats latency --server-b $NATS_URL --rate 1e9 --duration 1us --json',
   'nats bench agent --name a --json & nats bench pub b --msgs 10 --agents a --timeout 60s >/dev/null; kill -INT $!; wait',
+  'nats bench js pub sync orders.new --msgs 3 --stream ORDERS --json',
+  'nats bench js pub async orders.new --msgs 3 --stream ORDERS --json',
+  'nats bench pub b --msgs 3 --json',
+  'nats bench pubsub b --msgs 3 --json',
   'nats bench js ordered --stream ORDERS --msgs 3 --json',
   'nats bench js consume --stream ORDERS --msgs 3 --json',
   'nats bench js fetch --stream ORDERS --msgs 3 --json',
@@ -47,6 +55,7 @@ const COMMANDS = [
   'nats context add new --server $NATS_URL --user u --password p --json',
   'nats context add new --server $NATS_URL --select --json',
   'nats context copy local copied --json',
+  'nats context edit local --json',
   'nats context ls --json',
   'nats context info local --json',
   'nats context info local --connect --json',
@@ -60,6 +69,8 @@ const COMMANDS = [
   'nats completion fish --json',
   'nats completion fish --install --json',
   'nats account info --json',
+  'nats account backup saved --force --json',
+  'nats account backup saved --force >&2 && nats stream rm ORDERS --force >&2 && nats account restore saved --json',
   'nats errors ls "stream not found" --json',
   'nats errors lookup 10059 --json',
   'nats errors edit errors.json 10059 --json',
@@ -73,6 +84,10 @@ const COMMANDS = [
   "nats schema request '$JS.API.STREAM.NAMES' --json",
   'nats stream add NEW --subjects new --defaults --json',
   'nats stream edit ORDERS --description other --force --json',
+  'nats stream copy ORDERS COPY --subjects copy --json',
+  'nats stream seal ORDERS --force --json',
+  'nats stream backup ORDERS saved --json',
+  'nats stream backup ORDERS saved >&2 && nats stream rm ORDERS --force >&2 && nats stream restore saved --json',
   'nats stream info ORDERS --json',
   'nats stream state ORDERS --json',
   'nats stream ls --json',
@@ -95,6 +110,8 @@ const COMMANDS = [
   'nats dead-letters drop 1 --force --json',
   'nats consumer add ORDERS NEW --pull --defaults --json',
   'nats consumer edit ORDERS DISPATCH --description other --force --json',
+  'nats consumer copy ORDERS DISPATCH COPY --json',
+  'nats consumer resume ORDERS DISPATCH --force --json',
   'nats consumer info ORDERS DISPATCH --json',
   'nats consumer state ORDERS DISPATCH --json',
   'nats consumer ls ORDERS --json',
@@ -146,6 +163,7 @@ const COMMANDS = [
   'nats object put FILES order.json -H A:1 --metadata k=v --description d --json',
   'nats object get FILES report.pdf --force --json',
   'nats object cat FILES report.pdf --json',
+  'timeout -s INT 5 nats object watch FILES --json',
   'nats object sync site FILES --json',
   'nats kv get CONFIG "app.*" --json',
   'nats kv export CONFIG --json',
@@ -279,13 +297,54 @@ const COMMANDS = [
   'nats server cluster peer-remove N3 --force --json',
 ]
 
+/** Commands whose JSON is not compared with their types yet. Do not add new commands here. */
+const NOT_COVERED = [
+  'account:tls',
+  'bench:js:pub:atomic',
+  'bench:js:pub:fast',
+  'bench:latency',
+  'bench:service:request',
+  'bench:service:serve',
+  'bench:sub',
+  'consumer:cluster:balance',
+  'consumer:cluster:step-down',
+  // Prints `reset_seq`, which its type does not declare.
+  'consumer:reset',
+  'consumer:sub',
+  'consumer:unpin',
+  'reply',
+  'server:install',
+  'server:request:kick',
+  'server:run',
+  'stream:cluster:balance',
+  'stream:cluster:peer-remove',
+  'stream:cluster:step-down',
+  'stream:view',
+]
+
 /** Command lines that change data, so each of them gets its own account. */
 const WRITES =
-  /nats (bench|(consumer|counter|dead-letters|kv|object|stream) (?!cat|export|find|gaps|get|grep|history|info|list|ls|report|show|state|subjects|view|watch))/
+  /nats (apply|account (backup|restore)|bench|(consumer|counter|dead-letters|kv|object|stream) (?!cat|export|find|gaps|get|grep|history|info|list|ls|report|show|state|subjects|view|watch))/
 /** Command lines that disrupt the shared servers, so they run last, one after the other. */
 const DISRUPTIVE = /^nats server (cluster|config) /
 /** The number of command lines that run in parallel. Many of them only wait. */
 const AT_A_TIME = 8
+
+test('this file covers every command that prints JSON', () => {
+  const covered = new Set(COMMANDS.map(idOf))
+  const uncovered = Object.entries(SHAPES)
+    .filter(([id, outputs]) => outputs.length > 0 && !covered.has(id))
+    .map(([id]) => id)
+  const missing = uncovered
+    .filter((id) => !NOT_COVERED.includes(id))
+    .map(
+      (id) => `Add 'nats ${id.replaceAll(':', ' ')} … --json' to COMMANDS in test/shapes.test.ts`,
+    )
+  const outdated = NOT_COVERED.filter((id) => !uncovered.includes(id)).map(
+    (id) => `Remove '${id}' from NOT_COVERED in test/shapes.test.ts`,
+  )
+  expect([...missing, ...outdated]).toEqual([])
+})
 
 test('commands print the JSON that their types declare (npm run generate)', async () => {
   const {run, close} = await openWorlds()
@@ -328,6 +387,11 @@ async function openWorlds() {
     createExampleData(shared, {letters: true, stores: true, services: true}),
   ])
 
+  const chooseUrl = (line: string) => {
+    if (SYSTEM.test(line)) return system.url
+    return WRITES.test(line) ? nextAccount().url : shared
+  }
+
   const run = async (line: string) => {
     const home = temporaryFolder()
     const execute = async (url: string) => {
@@ -342,10 +406,9 @@ async function openWorlds() {
       return execute(auth.server.url)
     }
 
-    const isSystem = SYSTEM.test(line)
-    const url = isSystem ? system.url : WRITES.test(line) ? nextAccount().url : shared
+    const url = chooseUrl(line)
     writeExampleFiles(home, url)
-    if (isSystem || url === shared) return execute(url)
+    if (url === system.url || url === shared) return execute(url)
 
     const stop = await createExampleData(url, createFileContent(line))
     return execute(url).finally(stop)

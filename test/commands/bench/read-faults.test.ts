@@ -82,9 +82,9 @@ test('reaches streams and buckets through a domain or an API prefix', {
       messages: 50,
       errors: 0,
     })
-    expect(result.stream!.name).toBe(
-      words.startsWith('js') ? 'FAR' : words.startsWith('kv') ? 'KV_B' : 'OBJ_B',
-    )
+    const streams: Record<string, string> = {js: 'FAR', kv: 'KV_B', object: 'OBJ_B'}
+    const [topic = ''] = words.split(' ')
+    expect(result.stream!.name).toBe(streams[topic])
   }
 
   expect((await far.api('STREAM.NAMES')).streams.sort()).toEqual(['FAR', 'KV_B', 'OBJ_B'])

@@ -13,7 +13,7 @@ const servers = await startCluster(3)
 const connection = await connect({servers: servers.map(({url}) => url)})
 const api = new JetStreamApi(connection, {timeout: 10_000})
 for (const name of [...STREAMS, 'R2', 'R1']) {
-  const replicas = name === 'R1' ? 1 : name === 'R2' ? 2 : 3
+  const replicas = {R1: 1, R2: 2}[name] ?? 3
   await api.request(`STREAM.CREATE.${name}`, {
     name,
     subjects: [name],

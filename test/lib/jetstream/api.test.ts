@@ -101,9 +101,8 @@ describe('JetStreamApi', () => {
       const isFirst = !asked.includes(request.subject)
       asked.push(request.subject)
       const gone = '{"error": {"code": 404, "err_code": 10059, "description": "stream not found"}}'
-      request.respond(
-        isFirst ? unavailable : /DELETE/.test(request.subject) ? gone : '{"success": true}',
-      )
+      const later = /DELETE/.test(request.subject) ? gone : '{"success": true}'
+      request.respond(isFirst ? unavailable : later)
     })
 
     const patient = api({prefix: 'bad', timeout: 10_000})

@@ -28,6 +28,8 @@ import {SYSTEM, startSystem} from '../servers/system.ts'
  */
 const ENDLESS =
   /nats (sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+/** The exit code after SIGINT. */
+const INTERRUPTED = 130
 /** These need operators, accounts and users. */
 const AUTH = /^nats auth |--operator/
 const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
@@ -138,14 +140,17 @@ export async function testExamplesInShell(): Promise<void> {
       writeExampleFiles(home, url)
       const stop = await createExampleData(url, createFileContent(example))
       const before = shell.stderr().length
+      const stdoutBefore = shell.stdout().length
       const end = `end of ${url}`
-      shell.write(`use local\n${example}\n!echo "${end}" >&2\n`)
+      shell.write(`use local\n${example}\n!echo "${end}"; echo "${end}" >&2\n`)
+      await shell.waitFor('stdout', (text) => text.includes(end, stdoutBefore))
       await shell.waitFor('stderr', (text) => text.includes(end, before))
       await stop()
 
       const stderr = shell.stderr().slice(before)
       const code = Number(/ended with exit code (\d+)/.exec(stderr)?.[1] ?? 0)
-      check(example, code, code === 0 ? stderr : stderr.replace(NOTICES, ''))
+      const stdout = shell.stdout().slice(stdoutBefore).replace(`${end}\n`, '')
+      check(example, {code, stdout, stderr: code === 0 ? stderr : stderr.replace(NOTICES, '')})
     },
     60_000,
   )
@@ -204,18 +209,30 @@ async function run(
     await nats.shell(ARCHIVE, {home, cwd: home, env: {...env, NATS_URL: url}})
   }
 
-  const {code, signal, stderr} = ENDLESS.test(example)
+  const result = ENDLESS.test(example)
     ? await interrupted(nats.startShell(example, {home, cwd: home, env}), example, isDone)
     : await nats.shell(example, {home, cwd: home, env})
 
-  expect(signal, 'a command that does not end by itself').not.toBe('SIGKILL')
-  check(example, code, stderr)
+  expect(result.signal, 'a command that does not end by itself').not.toBe('SIGKILL')
+  check(example, result)
 }
 
-function check(example: string, code: number | null, stderr: string): void {
+function check(
+  example: string,
+  {code, stdout, stderr}: Pick<Result, 'code' | 'stdout' | 'stderr'>,
+): void {
+  if (code === 0) {
+    expect(stderr).not.toContain('nats: error')
+    return
+  }
+
   const expectedError = EXCEPTIONS.find(([pattern]) => pattern.test(example))?.[1]
-  if (code === 0) expect(stderr).not.toContain('nats: error')
-  else expect(stderr).toMatch(expectedError ?? /^$/)
+  expect(stderr).toMatch(expectedError ?? /^$/)
+
+  // Commands such as `diff` report a finding on stdout, and exit with a code other than 0.
+  const wasInterrupted = ENDLESS.test(example) && (code === null || code === INTERRUPTED)
+  if (wasInterrupted) return
+  expect(`${stdout}${stderr}`.trim(), `exit code ${code} without any output`).not.toBe('')
 }
 
 /** Interrupts a running example when it has done its work. */

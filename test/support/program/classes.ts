@@ -40,7 +40,7 @@ type Parsed = {flags: Record<string, unknown>; args: Record<string, unknown>}
 type Command = {
   run(): Promise<unknown>
   parse(Class: CommandClass): Promise<Parsed>
-  exitCodeOf(error: object): number
+  toExitCode(error: object): number
 }
 
 /** Creates a command without its constructor, which would add signal handlers hundreds of times. */

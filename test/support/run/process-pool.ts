@@ -82,7 +82,8 @@ class PooledProcess {
     const mark = data.length - MARK_SIZE
     const hasEnded = mark >= 0 && data.toString('latin1', mark, mark + 37) === `\0${this.token}`
     const begun = data.lastIndexOf(0)
-    const end = hasEnded ? mark : begun >= Math.max(mark, 0) ? begun : data.length
+    const beforePartialMark = begun >= Math.max(mark, 0) ? begun : data.length
+    const end = hasEnded ? mark : beforePartialMark
     this.held[stream] = hasEnded ? NOTHING : data.subarray(end)
     if (end > 0) this.listener?.take(stream, data.subarray(0, end))
     if (!hasEnded) return

@@ -143,17 +143,16 @@ type ProcessOptions = {
   group?: boolean
 }
 
+function openInput(stdin: ProcessOptions['stdin']): 'ignore' | 'pipe' | number {
+  if (stdin === null) return 'ignore'
+  return typeof stdin === 'object' && 'file' in stdin ? openSync(stdin.file, 'r') : 'pipe'
+}
+
 /** Runs a program in a new process. */
 export const inProcess =
   (command: string, args: string[], {env, cwd, stdin, group = false}: ProcessOptions) =>
   (listener: Listener): Runner => {
-    const input =
-      stdin === null
-        ? 'ignore'
-        : typeof stdin === 'object' && 'file' in stdin
-          ? openSync(stdin.file, 'r')
-          : 'pipe'
-
+    const input = openInput(stdin)
     const child = spawn(command, args, {cwd, env, stdio: [input, 'pipe', 'pipe'], detached: group})
     for (const stream of ['stdout', 'stderr'] as const) {
       child[stream]!.on('data', (chunk) => listener.take(stream, chunk))

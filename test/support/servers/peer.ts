@@ -28,6 +28,8 @@ export const INFO = {
 
 export const infoLine = (info: object = INFO): string => `INFO ${JSON.stringify(info)}\r\n`
 
+const answerPing = (line: string) => (line === 'PING' ? 'PONG\r\n' : undefined)
+
 /**
  * Starts a fake server that sends the data of a script, which may violate the protocol. It stops
  * with the test.
@@ -35,6 +37,7 @@ export const infoLine = (info: object = INFO): string => `INFO ${JSON.stringify(
 export async function startPeer(
   script: Script,
 ): Promise<{url: string; port: number; connections(): number}> {
+  const answer = script.answer ?? answerPing
   let connections = 0
   const sockets = new Set<Socket>()
   const server: Server = createServer((socket) => {
@@ -51,11 +54,7 @@ export async function startPeer(
       for (const line of lines) {
         if (socket.destroyed) return
         if (loggedIn) {
-          const said = script.answer
-            ? script.answer(line, socket)
-            : line === 'PING'
-              ? 'PONG\r\n'
-              : undefined
+          const said = answer(line, socket)
           if (said !== undefined) socket.write(said)
         } else if (line === 'PING') {
           loggedIn = true
