@@ -141,10 +141,15 @@ export default class Apply extends NatsCommand {
 
   private report({change, status, error, deleted}: ApplyOutcome): void {
     const done = `${DONE[change.action]} ${formatAssetTitle(change)}`
-    if (status === 'done' && (change.action === 'delete' || isLoss(change))) this.logDeletion(done)
-    else if (status === 'done') this.log(done)
-    // Interrupted changes are only counted, in the final error.
-    else if (error !== 'interrupted') this.warn(`${formatAssetTitle(change)}: ${error}`)
+    if (status === 'done' && (change.action === 'delete' || isLoss(change))) {
+      this.logDeletion(done)
+    } else if (status === 'done') {
+      this.log(done)
+    } else if (error !== 'interrupted') {
+      // Interrupted changes are only counted, in the final error.
+      this.warn(`${formatAssetTitle(change)}: ${error}`)
+    }
+
     if (deleted) this.warn(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)
   }
 }

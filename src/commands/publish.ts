@@ -56,11 +56,11 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
       framing: flags.ndjson ? 'ndjson' : (flags['send-on'] as 'newline' | 'eof'),
       timed: flags.pace !== undefined,
       // Without --encode, the schema of records is for comparing `decoded` with the body.
-      encoder: flags.ndjson && !flags.encode ? undefined : await this.encoder(flags),
+      encoder: flags.ndjson && !flags.encode ? undefined : await this.codecs.encoder(flags),
       openDecodedCheck: async () => {
         const {openDecodedCheck} = await import('../lib/codecs/edited.ts')
         return openDecodedCheck(
-          this.schemaOptions(flags),
+          this.codecs.schemaOptions(flags),
           'to publish "decoded", pass --encode FORMAT',
           this.warn,
         )
@@ -117,12 +117,12 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     this.finishChanges()
     const {store} = await import('../lib/publish/store.ts')
     const api = await this.jetstream()
-    const voice = {
+    const reporter = {
       notice: this.notice,
       warn: this.warn,
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
-    await store(api, composer, flags, {voice, signal: this.interrupt})
+    await store(api, composer, flags, {reporter, signal: this.interrupt})
   }
 
   /**

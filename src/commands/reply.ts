@@ -67,7 +67,7 @@ Members of the same queue group share the requests.`
     const {args, flags} = await this.parse(Reply)
     checkSubject(args.subject, 'subject', {wildcards: true})
     if (flags.queue !== '') checkQueue(flags.queue)
-    const encoder = await this.encoder(flags)
+    const encoder = await this.codecs.encoder(flags)
     const answer = compileAnswer({...flags, body: args.body, encoder})
 
     // A fixed body that does not fit its schema is a mistake in the command line.

@@ -62,7 +62,7 @@ export default class Subscribe extends NatsCommand<MessageLine> {
       )
     }
 
-    const printing = await this.printing(
+    const printing = await this.codecs.printing(
       hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
       printedKind(flags),
     )

@@ -1,14 +1,9 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {CliError, type Described, describeError, Exit, ExitCode, UsageError} from './base/errors.ts'
+import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
 import {toJson} from './base/json.ts'
-import {chooseDecoding, chooseSchemas} from './codecs/choose.ts'
-import type {Decoder} from './codecs/decoder.ts'
-import type {Encoder} from './codecs/encoder.ts'
-import type {DecodeFlags, PrintFlags} from './codecs/flags.ts'
-import type {Printing} from './codecs/printing.ts'
-import type {SchemaOptions} from './codecs/schemas.ts'
+import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
@@ -18,8 +13,6 @@ import {acceptWords, assignWords} from './flags/repeated-argument.ts'
 import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
-import type {EncodeFlags} from './message/encoding.ts'
-import type {PrintedKind} from './message/format.ts'
 import {Interruption} from './os/signals.ts'
 import {clock} from './output/human.ts'
 import type {Text} from './output/sanitize.ts'
@@ -231,55 +224,13 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return createApi(await this.connect(), await this.settings())
   }
 
-  /**
-   * How to print received messages, by --raw, --json, --format and --decode. The context can have
-   * defaults for --decode and --schema, which do not change the exact bytes of --raw.
-   *
-   * @param kind what is printed: `message`, `stored`, …
-   * @throws UsageError for invalid flags
-   */
-  protected async printing(flags: PrintFlags, kind: PrintedKind): Promise<Printing> {
-    const {raw, format, expression} = flags
-    const form = raw ? 'raw' : this.jsonOutput ? 'json' : 'text'
-    const decoding = chooseDecoding(
-      flags,
-      raw && !flags.decode ? undefined : this.connections.context,
-    )
-    const mayHint = !decoding && !flags.decode && form === 'text' && isOutputTerminal()
-    if (!format && !expression && !decoding && !mayHint) return {form}
-
-    const {openPrinting} = await import('./codecs/printing.ts')
-    return openPrinting({form, kind, format, decoding, mayHint, expression, warn: this.warn})
-  }
-
-  /**
-   * Decodes bodies for a table or a selection, each to one line; undefined without --decode and
-   * --schema.
-   */
-  protected async decoder(flags: DecodeFlags): Promise<Decoder | undefined> {
-    const decoding = chooseDecoding(flags, this.connections.context)
-    if (!decoding) return undefined
-    const {Decoder} = await import('./codecs/decoder.ts')
-    return Decoder.open({...decoding, form: this.jsonOutput ? 'json' : 'raw', warn: this.warn})
-  }
-
-  /**
-   * Converts bodies for --encode; undefined without it.
-   *
-   * @throws UsageError for an invalid format or schema
-   */
-  protected async encoder(flags: EncodeFlags): Promise<Encoder | undefined> {
-    const {encode, schema} = flags
-    if (encode === undefined && schema) {
-      throw new UsageError('--schema needs a format', 'add --encode protobuf or --encode avro')
-    }
-    if (encode === undefined) return undefined
-    return (await import('./codecs/encoder.ts')).Encoder.open(encode, this.schemaOptions(flags))
-  }
-
-  /** The schemas of the flags, or else of the context. */
-  protected schemaOptions(flags: DecodeFlags): SchemaOptions {
-    return chooseSchemas(flags, this.connections.context)
+  /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */
+  protected get codecs(): Codecs {
+    return new Codecs({
+      json: this.jsonOutput,
+      context: () => this.connections.context,
+      warn: this.warn,
+    })
   }
 
   /**

@@ -35,12 +35,9 @@ export default class AuthExplain extends NatsCommand {
     }
 
     if (target !== undefined) this.useContext(target)
-    const {creds, jwt, nsc} = await this.settings()
-    const [name, setting] = creds
-      ? (['creds', creds] as const)
-      : nsc
-        ? (['nsc', nsc] as const)
-        : (['jwt', jwt] as const)
+    const settings = await this.settings()
+    const name = (['creds', 'nsc'] as const).find((name) => settings[name]) ?? 'jwt'
+    const setting = settings[name]
     if (!setting) {
       throw new UsageError('the connection does not use a JWT', 'give a file with a JWT')
     }

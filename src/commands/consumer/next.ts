@@ -39,8 +39,8 @@ export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerNext)
-    const kind: Acknowledgement = flags.nak ? '-NAK' : flags.term ? '+TERM' : '+ACK'
-    const printing = await this.printing(flags, 'delivered')
+    const kind = chooseAcknowledgement(flags)
+    const printing = await this.codecs.printing(flags, 'delivered')
     const api = await this.jetstream()
     const options = {all: flags.all}
 
@@ -77,4 +77,9 @@ export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
       await output.end()
     }
   }
+}
+
+function chooseAcknowledgement({nak, term}: {nak?: boolean; term?: boolean}): Acknowledgement {
+  if (nak) return '-NAK'
+  return term ? '+TERM' : '+ACK'
 }

@@ -30,7 +30,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
 
   async run() {
     const {args, flags} = await this.parse(ConsumerSub)
-    const printing = await this.printing(flags, 'delivered')
+    const printing = await this.codecs.printing(flags, 'delivered')
     const api = await this.jetstream()
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
     const {ack_policy: policy, ack_wait: wait = 0, deliver_subject: subject} = info.config

@@ -50,7 +50,7 @@ export default class DeadLettersDrop extends NatsCommand {
     const {args, flags} = await this.parse(DeadLettersDrop)
     const selection = {...flags, ...args}
     needSelection(selection)
-    const decoder = await this.decoder(flags)
+    const decoder = await this.codecs.decoder(flags)
     const select = selector(selection, decoder, this.warn, {isStrict: true})
     const api = await this.jetstream()
     const {stores, read} = await select(api)

@@ -71,7 +71,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const selection = {...flags, ...args}
     needSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
-    const decoder = await this.decoder(flags)
+    const decoder = await this.codecs.decoder(flags)
     const select = selector(selection, decoder, this.warn, {isStrict: true})
 
     const api = await this.jetstream()

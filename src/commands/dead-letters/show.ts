@@ -28,7 +28,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     const {args, flags} = await this.parse(DeadLettersShow)
     // The selector evaluates --expression, because it applies to the dead letter, not only to its
     // message.
-    const printing = await this.printing({...flags, expression: undefined}, 'stored')
+    const printing = await this.codecs.printing({...flags, expression: undefined}, 'stored')
     const selecting = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
     const select = selector({...flags, ...args}, selecting, this.warn)
     const selected = await select(await this.jetstream())

@@ -45,9 +45,11 @@ export default class ErrorsLs extends NatsCommand {
     if (found.length === 0) throw new NotFoundError(`no errors match ${quote(args.match)}`)
 
     const order = ORDERS[args.sort]!
-    found.sort((a, b) =>
-      a[order] < b[order] ? -1 : a[order] > b[order] ? 1 : a.error_code - b.error_code,
-    )
+    found.sort((a, b) => {
+      if (a[order] < b[order]) return -1
+      if (a[order] > b[order]) return 1
+      return a.error_code - b.error_code
+    })
     if (flags.reverse) found.reverse()
 
     this.log(() => {

@@ -23,7 +23,7 @@ export default class KvCreate extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvCreate)
     const {key} = args
-    const encoder = await this.encoder(flags)
+    const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     const {subject_delete_marker_ttl: least = 0, max_msgs_per_subject: history = 1} =
       bucket.info?.config ?? {}

@@ -27,7 +27,7 @@ ${TTL_NOTE}`
     const entry = await currentValue(bucket, key)
     const {revision: expected} = entry
     const headers = entry.headers?.filter(describesValue)
-    const encoder = await this.encoder({encode: readBodyKind(headers)?.compression})
+    const encoder = await this.codecs.encoder({encode: readBodyKind(headers)?.compression})
     const value = await textOf(entry)
 
     // Editors end a file with a newline, which the value of a key seldom has.

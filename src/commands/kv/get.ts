@@ -33,7 +33,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const {args, flags} = await this.parse(KvGet)
     const {bucket, key} = args
     const {revision, raw} = flags
-    const printing = await this.printing(flags, 'entry')
+    const printing = await this.codecs.printing(flags, 'entry')
     if (isPattern(key)) return this.getMany(bucket, key, flags, printing)
 
     const found = await readShownValue(await this.jetstream(), bucket, key, {
@@ -43,7 +43,10 @@ For a key with wildcards the newest value of each matching key is shown; with --
 
     const {format, decoder} = printing
     const entry = decodeEntry(found, decoder)
-    this.log(format ? formatEntry(format, entry) : raw ? entry.value : () => renderEntry(entry))
+    if (format) this.log(formatEntry(format, entry))
+    else if (raw) this.log(entry.value)
+    else this.log(() => renderEntry(entry))
+
     decoder?.finish(toRecord(entry))
     return toRecord(entry)
   }

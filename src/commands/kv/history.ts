@@ -18,7 +18,7 @@ export default class KvHistory extends NatsCommand<EntryRecord> {
   async run() {
     const {args, flags} = await this.parse(KvHistory)
     const {key} = args
-    const decoder = await this.decoder(flags)
+    const decoder = await this.codecs.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
     const rows: HistoryRow[] = []

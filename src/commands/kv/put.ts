@@ -17,7 +17,7 @@ export default class KvPut extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvPut)
     const {key} = args
-    const encoder = await this.encoder(flags)
+    const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
     const given = await readValue(bucket, args.value, this.notice)

@@ -34,7 +34,7 @@ ${TTL_NOTE}`
     const {key} = args
     if (args.revision === 0) throw new UsageError('revisions begin with 1')
 
-    const decoder = await this.decoder(flags)
+    const decoder = await this.codecs.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     if (bucket.info?.config.max_msgs_per_subject === 1) {
       throw new CliError('cannot revert key in a bucket where history=1', {

@@ -27,7 +27,7 @@ ${TTL_NOTE}`
   async run() {
     const {args, flags} = await this.parse(KvUpdate)
     const {key} = args
-    const encoder = await this.encoder(flags)
+    const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
     const given = await readValue(bucket, args.value, this.notice)

@@ -45,7 +45,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
     const {bucket: name, key: keys = []} = args
     for (const key of keys) checkPattern(key)
     const {warn, interrupt, jsonOutput} = this
-    const {format, decoder} = await this.printing(flags, 'entry')
+    const {format, decoder} = await this.codecs.printing(flags, 'entry')
     const bucket = await Bucket.open(await this.jetstream(), name)
     const writer = await ChangeWriter.open()
 

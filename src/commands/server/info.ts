@@ -19,8 +19,7 @@ export default class ServerInfo extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(ServerInfo)
-    const {server: word} = args
-    const select = word ? byNameOrId(word) : flags.archive ? {} : await this.connected()
+    const select = await this.selectServer(args.server, flags.archive)
     const servers = await this.servers(flags.archive)
 
     const {answers} = await collectAnswers(servers, {
@@ -34,7 +33,10 @@ export default class ServerInfo extends NatsCommand {
     return data as Varz
   }
 
-  private async connected(): Promise<ServerSelection> {
+  private async selectServer(nameOrId?: string, archive?: string): Promise<ServerSelection> {
+    if (nameOrId) return byNameOrId(nameOrId)
+    if (archive) return {}
+
     const {server_id: id, server_name: name} = (await this.connect()).info!
     return {id, name}
   }

@@ -65,7 +65,7 @@ Instances with the same name share the requests. Headers of the reply identify t
       ...flags,
       header,
       body: args.body,
-      encoder: await this.encoder(flags),
+      encoder: await this.codecs.encoder(flags),
     })
 
     const signal = this.untilClosed()

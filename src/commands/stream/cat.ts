@@ -40,7 +40,7 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
   async run() {
     const {args, flags} = await this.parse(StreamCat)
     const {follow, limit = Infinity} = flags
-    const printing = await this.printing(flags, 'stored')
+    const printing = await this.codecs.printing(flags, 'stored')
     const {filter, decoder} = printing
     const interrupt = follow ? this.interrupt : undefined
     const api = await this.jetstream()

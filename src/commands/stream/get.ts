@@ -38,7 +38,7 @@ export default class StreamGet extends NatsCommand {
     }
     if (args.id === 0) throw new UsageError('sequences start at 1')
 
-    const {decoder} = await this.printing(
+    const {decoder} = await this.codecs.printing(
       command === undefined ? flags : {decode: 'none'},
       'stored',
     )

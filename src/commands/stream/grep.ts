@@ -83,7 +83,7 @@ The exit code is 1 if nothing matches.`
 
     const before = flags['before-context'] ?? around
     const after = flags['after-context'] ?? around
-    const printing = await this.printing(flags, 'stored')
+    const printing = await this.codecs.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
     const api = await this.jetstream()
     const slice = await resolveSlice(api, stream, flags, this.warn)

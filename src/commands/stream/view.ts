@@ -64,7 +64,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     }
 
     const size = Math.min(Math.max(args.size, 1), MAX_PAGE)
-    const printing = await this.printing(
+    const printing = await this.codecs.printing(
       flags.translate === undefined ? flags : {...flags, decode: 'none'},
       'stored',
     )

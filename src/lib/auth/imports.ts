@@ -3,7 +3,7 @@ import {quote} from '../base/secrets.ts'
 import {Flags, filterFlag, type Given} from '../flags/flags.ts'
 import {checkSubject, covers, overlap} from '../message/subject.ts'
 import {type Row, renderRecord} from '../output/record.ts'
-import type {ActivationClaims, Export, Import} from './claims.ts'
+import type {ActivationClaims, Claims, Export, Import} from './claims.ts'
 import {kindName, localSubject} from './exports.ts'
 import {readJwt, signJwt} from './jwt.ts'
 import {kindOfKey} from './nkeys.ts'
@@ -95,10 +95,10 @@ function exportFor(source: Account, {subject, type}: Import, own: string): Expor
     const other = all.some(
       (exported) => exported.type !== type && covers(exported.subject, subject),
     )
+    const otherType =
+      type === 'stream' ? 'it is a service: add --service' : 'it is a stream: leave out --service'
     const hint = other
-      ? type === 'stream'
-        ? 'it is a service: add --service'
-        : 'it is a stream: leave out --service'
+      ? otherType
       : `it exports ${all.map((exported) => exported.subject).join(', ') || 'nothing'}`
     throw new UsageError(
       `account ${source.name} does not export the ${type} ${quote(subject)}`,
@@ -128,23 +128,24 @@ function activation(source: Account, {name, subject, type}: Import, own: string)
   )
 }
 
-function checkActivation(text: string, {account, subject, type}: Import, own: string): string {
+function checkActivation(text: string, imported: Import, own: string): string {
   const {jwt, claims} = readJwt<ActivationClaims>(text, '--activation', 'activation')
-  const {iss, sub, exp, nats} = claims
-  const wrong =
-    sub !== own
-      ? 'is for another account'
-      : (nats.issuer_account ?? iss) !== account
-        ? 'is not by the account of --source'
-        : nats.kind !== type
-          ? `is for a ${nats.kind}`
-          : !covers(nats.subject, subject)
-            ? `is for ${quote(nats.subject)}`
-            : exp !== undefined && Number(exp) * 1000 < Date.now()
-              ? 'has expired'
-              : undefined
-  if (wrong) throw new UsageError(`--activation: the token ${wrong}`)
+  const problem = findActivationProblem(claims, imported, own)
+  if (problem) throw new UsageError(`--activation: the token ${problem}`)
   return jwt
+}
+
+function findActivationProblem(
+  {iss, sub, exp, nats}: Claims<ActivationClaims>,
+  {account, subject, type}: Import,
+  own: string,
+): string | undefined {
+  if (sub !== own) return 'is for another account'
+  if ((nats.issuer_account ?? iss) !== account) return 'is not by the account of --source'
+  if (nats.kind !== type) return `is for a ${nats.kind}`
+  if (!covers(nats.subject, subject)) return `is for ${quote(nats.subject)}`
+  if (exp !== undefined && Number(exp) * 1000 < Date.now()) return 'has expired'
+  return undefined
 }
 
 /**

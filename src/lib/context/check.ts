@@ -31,8 +31,8 @@ export async function checkContext(
   const faults = missingReferences(saved.context)
   if (faults.length === 0) faults.push(...(await settingsFaults(saved)))
   const attempt = flags.connect ? await tryConnection(saved, flags, warn) : undefined
-  const exitCode =
-    faults.length > 0 ? ExitCode.Usage : attempt?.ok === false ? attempt.exitCode : ExitCode.Done
+  const attemptCode = attempt?.ok === false ? attempt.exitCode : ExitCode.Done
+  const exitCode = faults.length > 0 ? ExitCode.Usage : attemptCode
   if (attempt?.ok === false && !faults.includes(attempt.error)) faults.push(attempt.error)
 
   return {

@@ -52,7 +52,7 @@ export function renderContext(
     ['Decode', context.decode],
     ...context.schema.map((schema): [string, string] => ['Schema', schema]),
     ['Import Paths', context.import_path.join(', ')],
-    ['Connection', connection ? (connection.ok ? 'OK' : connection.error) : ''],
+    ['Connection', connection?.ok ? 'OK' : (connection?.error ?? '')],
   ]
 
   const shown = lines.filter(([, value]) => value !== '')

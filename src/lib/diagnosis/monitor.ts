@@ -37,10 +37,12 @@ const afterTime = (summary: string) => ({
   read: orNone(parseDuration),
   flag: time(summary),
 })
-const SWITCH = {
-  wanted: 'true or false',
-  read: (text: string) =>
-    /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined,
+const SWITCH = {wanted: 'true or false', read: parseSwitch}
+
+function parseSwitch(text: string): boolean | undefined {
+  if (/^(1|t|true)$/i.test(text)) return true
+  if (/^(0|f|false)$/i.test(text)) return false
+  return undefined
 }
 
 type Readers = {[name: string]: {wanted: string; read: (text: string) => unknown; flag: unknown}}

@@ -168,9 +168,16 @@ const NONE = '-1 for none'
 
 /** A flag for a share of a limit in percent. */
 export const percentLimit = (summary: string) =>
-  valueFlag('PERCENT', `a percentage; give a number from 0 up, or ${NONE}`, (text) =>
-    text === '-1' ? 0 : /^\d+(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined,
+  valueFlag(
+    'PERCENT',
+    `a percentage; give a number from 0 up, or ${NONE}`,
+    parsePercentLimit,
   )({summary: `${summary} (${NONE})`})
+
+function parsePercentLimit(text: string): number | undefined {
+  if (text === '-1') return 0
+  return /^\d+(\.\d+)?%?$/.test(text) ? Number.parseFloat(text) : undefined
+}
 
 /**
  * The flags `NAME-warn` and `NAME-critical`.

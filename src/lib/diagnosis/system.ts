@@ -88,8 +88,10 @@ const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
 
 /** Asks all questions at the same time, and keeps only the facts that the rules need. */
 export async function readSystem(ask: AskServers): Promise<System> {
-  const [servers, unhealthy]: [ServerFacts[], System['unhealthy']] = [[], []]
-  const [routes, gateways]: [System['routes'], System['gateways']] = [new Map(), new Map()]
+  const servers: ServerFacts[] = []
+  const unhealthy: System['unhealthy'] = []
+  const routes: System['routes'] = new Map()
+  const gateways: System['gateways'] = new Map()
   const streams = new Map<string, SystemStream>()
   const accounts = new Map<string, System['accounts'][number]>()
 

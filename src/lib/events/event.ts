@@ -54,7 +54,8 @@ export function readEvent(subject: string, text: string, received: number): Even
   const end =
     subject.startsWith('$SYS.SERVER.') &&
     Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
-  const describe = isObject(value) ? (end ? BY_SUBJECT[end] : KINDS.get(type)) : undefined
+  const kind = end ? BY_SUBJECT[end] : KINDS.get(type)
+  const describe = isObject(value) ? kind : undefined
 
   return {
     subject,

@@ -77,13 +77,12 @@ const about =
 
     // Only the system account receives the name of the account.
     const line = `${name}${more}${account && ` in account ${account}`}`
-    const type = consumer ? 'Consumer' : stream ? 'Stream' : 'Cluster'
     return {
       severity,
       label,
       line,
       title,
-      facts: {[type]: name, Account: account, ...facts},
+      facts: {[labelAsset(event)]: name, Account: account, ...facts},
       ...details,
     }
   }
@@ -293,4 +292,9 @@ export const JETSTREAM_KINDS: {[type: string]: Describe} = {
       describe,
     ]),
   ),
+}
+
+function labelAsset({stream, consumer}: {stream: string; consumer: string}): string {
+  if (consumer) return 'Consumer'
+  return stream ? 'Stream' : 'Cluster'
 }

@@ -274,8 +274,9 @@ export class BucketImport {
     if (!(error instanceof CliError)) throw error
 
     const isInvalidInput = error.exitCode === ExitCode.Failed && refused === 0
+    const exitCode = isInvalidInput ? ExitCode.Usage : error.exitCode
     throw new CliError(`line ${number(line)}: ${error.message}`, {
-      exitCode: isPartial ? ExitCode.Partial : isInvalidInput ? ExitCode.Usage : error.exitCode,
+      exitCode: isPartial ? ExitCode.Partial : exitCode,
       // The hint of an unknown outcome suggests message IDs, which are used here.
       hint: error instanceof UnknownOutcomeError ? undefined : error.hint,
       cause: error.cause,

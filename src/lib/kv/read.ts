@@ -94,8 +94,8 @@ function checkValue(
   const {operation, marker} = entry
   if (operation === 'PUT') return entry
 
-  const reason =
-    marker === 'MaxAge' ? 'expired' : operation === 'DELETE' ? 'was deleted' : 'was purged'
+  const removal = operation === 'DELETE' ? 'was deleted' : 'was purged'
+  const reason = marker === 'MaxAge' ? 'expired' : removal
   throw new NotFoundError(`${notFound} ${reason} at revision ${entry.revision}`)
 }
 

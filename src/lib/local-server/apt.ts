@@ -26,7 +26,8 @@ export async function fetchPackage(
     })
   }
 
-  const suites = suite ? [suite] : version ? [...SUITES] : [SUITES.at(-1)!]
+  const defaultSuites = version ? [...SUITES] : SUITES.slice(-1)
+  const suites = suite ? [suite] : defaultSuites
   const config = await configure(
     folder,
     formatStanza({...source, suites, components: ['main']}),

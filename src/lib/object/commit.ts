@@ -74,19 +74,26 @@ export async function commit(
         })
       }
 
-      const now = found
-        ? `revision ${found.revision}${found.meta?.deleted ? ', deleted' : ''}`
-        : 'nothing'
-      throw new CliError(
-        `${bucket} > ${name} has changed: expected revision ${expected}, found ${now}`,
-        {
-          exitCode: ExitCode.Conflict,
-          hint: `nothing was ${meta.deleted ? 'deleted' : 'stored'}; check the object, then repeat the command`,
-          result: {bucket, name, revision: found?.revision ?? 0},
-        },
-      )
+      throw createConflictError(meta, expected, found)
     }
   }
+}
+
+function createConflictError(
+  {bucket, name, deleted}: ObjectMeta,
+  expected: Integer,
+  found: StoredObject | undefined,
+): CliError {
+  const state = found?.meta?.deleted ? ', deleted' : ''
+  const now = found ? `revision ${found.revision}${state}` : 'nothing'
+  return new CliError(
+    `${bucket} > ${name} has changed: expected revision ${expected}, found ${now}`,
+    {
+      exitCode: ExitCode.Conflict,
+      hint: `nothing was ${deleted ? 'deleted' : 'stored'}; check the object, then repeat the command`,
+      result: {bucket, name, revision: found?.revision ?? 0},
+    },
+  )
 }
 
 /** "maximum bytes exceeded" */

@@ -147,11 +147,8 @@ function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptE
   const found = hash.digest()
   if (expected?.equals(found)) return undefined
 
-  const wanted = expected
-    ? `SHA-256 ${expected.toString('hex')}`
-    : digest
-      ? JSON.stringify(digest)
-      : 'none'
+  const unreadable = digest ? JSON.stringify(digest) : 'none'
+  const wanted = expected ? `SHA-256 ${expected.toString('hex')}` : unreadable
   return new CorruptError(
     `${bucket} > ${name} does not have its digest: expected ${wanted}, found SHA-256 ${found.toString('hex')}`,
     'use --ignore-digest to accept it: old clients stored wrong digests',

@@ -272,8 +272,10 @@ export function waitBefore({
   let first: {recorded: number; sent: number} | undefined
   return ({time = 0}) => {
     const now = performance.now()
-    const wait = !first ? 0 : pace ? (time - first.recorded) / pace - (now - first.sent) : sleep
-    first ??= {recorded: time, sent: now}
-    return wait
+    if (!first) {
+      first = {recorded: time, sent: now}
+      return 0
+    }
+    return pace ? (time - first.recorded) / pace - (now - first.sent) : sleep
   }
 }

@@ -32,7 +32,7 @@ export type PublishRecord = Partial<PubAck> & {
 }
 
 /** Methods of NatsCommand. */
-export type Voice = {
+export type Reporter = {
   notice(text: string): void
   warn(text: string): void
   /** Absent without --json. */
@@ -48,11 +48,11 @@ export async function store(
   api: JetStreamApi,
   composer: Composer,
   flags: PublishFlags,
-  {voice, signal}: {voice: Voice; signal: AbortSignal},
+  {reporter, signal}: {reporter: Reporter; signal: AbortSignal},
 ): Promise<void> {
   await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
-  if (composer.fromStdin && !flags.quiet) voice.notice('Reading payload from STDIN')
-  if (!flags.atomic) return new StoreRun(api, composer, flags, voice, signal).run()
+  if (composer.fromStdin && !flags.quiet) reporter.notice('Reading payload from STDIN')
+  if (!flags.atomic) return new StoreRun(api, composer, flags, reporter, signal).run()
 
   let sent = 0
   const {id, messages, ack} = await publishBatch(api, {
@@ -63,12 +63,14 @@ export async function store(
     complete: (headers) => withSchedule(headers, flags, Date.now()),
     onSent({data, subject}: Outgoing) {
       if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
-        voice.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
+        reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
       }
     },
   })
-  voice.emit?.({...acknowledgement(ack), batch: id, count: messages})
-  if (!flags.quiet) voice.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
+  reporter.emit?.({...acknowledgement(ack), batch: id, count: messages})
+  if (!flags.quiet) {
+    reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
+  }
 }
 
 const unitOf = (composer: Composer, {count}: PublishFlags): Unit =>
@@ -78,7 +80,7 @@ const unitOf = (composer: Composer, {count}: PublishFlags): Unit =>
 class StoreRun {
   private readonly composer: Composer
   private readonly flags: PublishFlags
-  private readonly voice: Voice
+  private readonly reporter: Reporter
   private readonly signal: AbortSignal
   private readonly unit: Unit
   private readonly isMany: boolean
@@ -100,12 +102,12 @@ class StoreRun {
     api: JetStreamApi,
     composer: Composer,
     flags: PublishFlags,
-    voice: Voice,
+    reporter: Reporter,
     signal: AbortSignal,
   ) {
     this.composer = composer
     this.flags = flags
-    this.voice = voice
+    this.reporter = reporter
     this.signal = signal
     this.unit = unitOf(composer, flags)
     this.refusals = new Refusals(this.unit)
@@ -142,7 +144,7 @@ class StoreRun {
     this.checkStored(failure)
 
     if (this.stored > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
-      this.voice.notice(this.summary(performance.now() - started))
+      this.reporter.notice(this.summary(performance.now() - started))
     }
   }
 
@@ -181,7 +183,7 @@ class StoreRun {
     if (this.refusals.first && item.number > this.refusals.first.number) this.storedAfter++
     if (ack) this.streams.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
-    this.voice.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
+    this.reporter.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
     if (this.flags.quiet || this.isMany || this.stored > MAX_LOGGED_MESSAGES) return
     this.lines.push(
       `Published ${data.length} bytes to "${subject}"`,
@@ -195,7 +197,7 @@ class StoreRun {
     const {cause = error} = error
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
     const description = cause instanceof ApiError ? cause.description : error.message
-    this.voice.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
+    this.reporter.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
 
     if (!flags['keep-going']) this.stop.abort()
     else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
@@ -205,7 +207,7 @@ class StoreRun {
     if (this.lines.length === 0) return
     const text = this.lines.join(`\n${clock()} `)
     this.lines = []
-    this.voice.notice(text)
+    this.reporter.notice(text)
   }
 
   /**
@@ -215,7 +217,7 @@ class StoreRun {
    */
   private checkStored(failure: unknown): void {
     const {refusals, stored, signal, flags, unit} = this
-    const {warn} = this.voice
+    const {warn} = this.reporter
     const {pending, late} = this.publisher
     const isFailed = refusals.count > 0
 

@@ -86,13 +86,13 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       templates,
       framing: flags['send-on'] as 'newline' | 'eof',
       // Without --encode, the schema is for the replies.
-      encoder: flags.encode === undefined ? undefined : await this.encoder(flags),
+      encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
     })
     if (translate !== undefined) {
       return {composer, translation: new Translation(translate), count, raw}
     }
 
-    const {decoder} = await this.printing(
+    const {decoder} = await this.codecs.printing(
       {...flags, schema: await chooseReplySchemas(flags)},
       'message',
     )
@@ -110,8 +110,19 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     let sent = 0
     let untranslated = 0
     const incomplete: IncompleteAnswer[] = []
-    if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
 
+    const showReplies = async (replies: AsyncIterable<Reply>) => {
+      let wrong: IncompleteAnswer | undefined
+      for await (const reply of replies) {
+        if (translation && !(await this.translated(reply, translation))) untranslated++
+        decoder?.apply(reply.message)
+        this.show(reply, raw)
+        wrong ??= fault?.(reply.message)
+      }
+      if (wrong) throw wrong
+    }
+
+    if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
     for await (const bodies of composer.bodies(openStdin, nc.info!.max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         const request = {...composed, subject: subject ?? composed.subject}
@@ -124,14 +135,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         }
 
         try {
-          let wrong: IncompleteAnswer | undefined
-          for await (const reply of requester.request(request, options)) {
-            if (translation && !(await this.translated(reply, translation))) untranslated++
-            decoder?.apply(reply.message)
-            this.show(reply, raw)
-            wrong ??= fault?.(reply.message)
-          }
-          if (wrong) throw wrong
+          await showReplies(requester.request(request, options))
         } catch (error) {
           const isOnly = composer.single && count === 1
           if (isOnly || !(error instanceof IncompleteAnswer)) {
@@ -143,12 +147,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       }
     }
 
-    if (incomplete.length > 0) {
-      const how = fault ? 'with an error' : 'not in full'
-      const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
-      throw new CliError(message, {exitCode: ExitCode.Partial, hint: incomplete[0]!.hint})
-    }
-
+    refuseIncomplete(incomplete, sent, options)
     decoder?.finish()
     if (untranslated > 0) {
       throw new CliError(`--translate failed for ${untranslated} of the replies`)
@@ -174,6 +173,20 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       this.log(renderBody(message.data, {raw}))
     }
   }
+}
+
+/** @throws CliError (9) if some of the requests that were sent failed */
+function refuseIncomplete(
+  incomplete: IncompleteAnswer[],
+  sent: number,
+  {fault}: ExchangeOptions,
+): void {
+  const [first] = incomplete
+  if (!first) return
+
+  const how = fault ? 'with an error' : 'not in full'
+  const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
+  throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint})
 }
 
 /**

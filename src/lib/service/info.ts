@@ -118,8 +118,10 @@ const statisticsOf = ({started, endpoints}: Stats): Section[] => [
   })),
 ]
 
-const dataLines = (data: unknown) =>
-  isObject(data) ? linesOf(data) : data ? toJson(data) : undefined
+function dataLines(data: unknown) {
+  if (isObject(data)) return linesOf(data)
+  return data ? toJson(data) : undefined
+}
 
 function linesOf(members: {[name: string]: unknown}): string[] | undefined {
   const lines = Object.entries(members).map(

@@ -106,7 +106,7 @@ export class Services {
   ): Promise<{instances: Answers[V][]; faults: string[]}> {
     const instances: Answers[V][] = []
     const faults = await this.ask(verb, whose, (instance) => void instances.push(instance))
-    const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
+    const compare = (a: string, b: string) => Number(a > b) - Number(a < b)
     instances.sort(
       (a, b) => compare(a.name, b.name) || compare(a.version, b.version) || compare(a.id, b.id),
     )

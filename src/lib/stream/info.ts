@@ -27,7 +27,7 @@ const RETENTION: Record<string, string> = {
 }
 
 export const byName = (a: {name: string}, b: {name: string}): number =>
-  a.name < b.name ? -1 : a.name > b.name ? 1 : 0
+  Number(a.name > b.name) - Number(a.name < b.name)
 
 /** `src1.a to x.a`, `src1.b untransformed` */
 export const renderTransform = ({src, dest}: Transform) =>

@@ -20,7 +20,7 @@ export const ORDERS = {
 
 export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): StreamInfo[] {
   const key = ORDERS[order]
-  const compare = (a: string | Integer, b: string | Integer) => (a < b ? -1 : a > b ? 1 : 0)
+  const compare = (a: string | Integer, b: string | Integer) => Number(a > b) - Number(a < b)
   return streams.toSorted(
     (a, b) => compare(key(a), key(b)) || compare(a.config.name, b.config.name),
   )
@@ -114,8 +114,10 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
   })
 }
 
-const filters = ({filter_subject: src, subject_transforms: transforms}: SourceState): string[] =>
-  (transforms?.length ? transforms : src ? [{src}] : []).map(renderTransform)
+function filters({filter_subject: src, subject_transforms: transforms}: SourceState): string[] {
+  if (transforms?.length) return transforms.map(renderTransform)
+  return src ? [renderTransform({src})] : []
+}
 
 /** Renders mirrors and sources as a Graphviz graph. */
 export function toDot(list: Replication[]): string {
@@ -127,7 +129,8 @@ export function toDot(list: Replication[]): string {
       kind === 'Mirror' ? kind : '',
       state.filter_subject || filters(state).join(', '),
     ].filter(Boolean)
-    const color = state.error ? 'red' : kind === 'Mirror' ? 'blue' : 'green'
+    const kindColor = kind === 'Mirror' ? 'blue' : 'green'
+    const color = state.error ? 'red' : kindColor
     const attributes = `color="${color}"${label.length > 0 ? `,label=${JSON.stringify(label.join(' '))}` : ''}`
     return `\t${ids.get(state.name)}->${ids.get(stream)}[${attributes}];`
   })

@@ -107,8 +107,10 @@ export const readsStream = (flags: SubscribeFlags): boolean => isAnyGiven(flags,
 export const isSummary = (flags: SubscribeFlags): boolean => isAnyGiven(flags, SUMMARIES)
 
 /** The kind of messages that --format prints. */
-export const printedKind = (flags: SubscribeFlags) =>
-  flags.durable !== undefined ? 'delivered' : readsStream(flags) ? 'stored' : 'message'
+export function printedKind(flags: SubscribeFlags) {
+  if (flags.durable !== undefined) return 'delivered'
+  return readsStream(flags) ? 'stored' : 'message'
+}
 
 /**
  * Whether bodies are not printed, or changed by a program. Then the --decode of a context does not

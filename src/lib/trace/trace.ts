@@ -287,6 +287,7 @@ function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): st
   const goesOn = steps.some(
     (step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop),
   )
+  const failure = error || (goesOn ? undefined : 'No active interest')
 
   return [
     head,
@@ -298,7 +299,7 @@ function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): st
           : []
       return [stamp(step.time) + first, ...more, ...next.map((line) => `    ${line}`)]
     }),
-    ...(error ? [`${FAILED} ${error}`] : goesOn ? [] : [`${FAILED} No active interest`]),
+    ...(failure ? [`${FAILED} ${failure}`] : []),
   ]
 }
 

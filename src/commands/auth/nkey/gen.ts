@@ -37,16 +37,11 @@ export default class AuthNkeyGen extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(AuthNkeyGen)
-    const {entropy, vanity, output, force} = flags
+    const {output, force} = flags
     const type = args.type as KeyKind
     if (output !== undefined) refuseExisting(output, force)
 
-    const key =
-      entropy !== undefined
-        ? keyFromEntropy(type, await readInput(entropy, this.interrupt))
-        : vanity !== undefined
-          ? await vanityKey(type, vanity, this.interrupt)
-          : newKey(type)
+    const key = await this.generate(type, flags)
     const seed = getSeed(key)
     const publicKey = key.getPublicKey()
     key.clear()
@@ -55,5 +50,11 @@ export default class AuthNkeyGen extends NatsCommand {
     if (output === undefined) this.log(seed)
     if (flags.public) this.log(publicKey)
     return {type, public_key: publicKey, ...(output === undefined ? {seed} : {file: output})}
+  }
+
+  private async generate(type: KeyKind, {entropy, vanity}: {entropy?: string; vanity?: string}) {
+    if (entropy !== undefined) return keyFromEntropy(type, await readInput(entropy, this.interrupt))
+    if (vanity !== undefined) return vanityKey(type, vanity, this.interrupt)
+    return newKey(type)
   }
 }

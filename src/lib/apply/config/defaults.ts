@@ -50,5 +50,6 @@ export function formatAssetTitle({stream, consumer, key}: Asset): string {
   const bucket = toBucketName(KV, stream)
   const store = toBucketName(OBJECT, stream)
   if (key !== undefined) return `key ${bucket} > ${key}`
-  return bucket ? `bucket ${bucket}` : store ? `object store ${store}` : `stream ${stream}`
+  if (bucket) return `bucket ${bucket}`
+  return store ? `object store ${store}` : `stream ${stream}`
 }

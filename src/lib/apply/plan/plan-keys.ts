@@ -48,11 +48,13 @@ export async function planKeys(
     for (const [key, data] of keys) {
       const revision = current?.get(key)
       if (revision === 'same') continue
+
+      const action = revision === undefined ? 'create' : 'update'
       found.push({
         kind: 'key',
         stream,
         key,
-        action: isDeleted ? 'recreate' : revision === undefined ? 'create' : 'update',
+        action: isDeleted ? 'recreate' : action,
         value: {data, revision},
         differences: [],
         fixed: [],

@@ -174,8 +174,10 @@ function linesOf({examples, more}: Result['examples']): string[] {
 export async function renderAnalysis(name: string, analysis: Analysis): Promise<Text> {
   const {red, green} = await styles()
   const {metadata, checks} = analysis
-  const paint = (outcome: string) =>
-    outcome === 'PASS' ? green(outcome) : outcome === 'FAIL' ? red(outcome) : outcome
+  const paint = (outcome: string) => {
+    if (outcome === 'PASS') return green(outcome)
+    return outcome === 'FAIL' ? red(outcome) : outcome
+  }
 
   const results = checks.flatMap(({check, outcome_string: outcome, examples}) => {
     const found = linesOf(examples).map((line) => ` - ${line}`)

@@ -230,8 +230,6 @@ export const sameConnection = (given: {[name: string]: unknown}): string[] =>
     const value = given[name]
     if (value === true) return [`--${name}`]
     if (typeof value !== 'string') return []
-    return [
-      `--${name}`,
-      name === 'server' ? maskUrls(value) : LOCATIONS.includes(name) ? shownLocation(value) : value,
-    ]
+    if (name === 'server') return ['--server', maskUrls(value)]
+    return [`--${name}`, LOCATIONS.includes(name) ? shownLocation(value) : value]
   })

@@ -217,8 +217,9 @@ export class ArchiveMeter {
 
   private neededHead(): number {
     const [type] = this.head
-    const inspected = type === COMPRESSED ? 9 : type === STREAM_IDENTIFIER ? 6 : 0
-    return 4 + Math.min(inspected, this.chunkLength)
+    if (type === COMPRESSED) return 4 + Math.min(9, this.chunkLength)
+    if (type === STREAM_IDENTIFIER) return 4 + Math.min(6, this.chunkLength)
+    return 4
   }
 
   private readHead(): void {
