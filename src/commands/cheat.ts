@@ -30,19 +30,19 @@ export default class Cheat extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(Cheat)
     const {commands, readFile} = NatsCommand.program!
-    const idsOf = ({id, hidden, children}: Topic): string[] => [
+    const listIds = ({id, hidden, children}: Topic): string[] => [
       ...(id && !hidden ? [id] : []),
-      ...Object.values(children).flatMap(idsOf),
+      ...Object.values(children).flatMap(listIds),
     ]
 
     const sheet = (topic: string) =>
-      idsOf(commands.children[topic]!)
+      listIds(commands.children[topic]!)
         .map((id) => JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`)))
         .map((command) => `# ${command.summary}\n${examples(command).join('\n')}\n`)
         .join('\n')
 
     const topics = Object.keys(commands.children).filter(
-      (name) => idsOf(commands.children[name]!).length > 0,
+      (name) => listIds(commands.children[name]!).length > 0,
     )
 
     if (flags.save !== undefined) {

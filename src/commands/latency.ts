@@ -62,7 +62,7 @@ export default class Latency extends BenchCommand {
       throughput: rate,
       msgs,
       'server-b': url,
-      histogram: histogram && fileOf(histogram),
+      histogram: histogram && toHistogramPath(histogram),
     })
   }
 
@@ -78,7 +78,8 @@ export default class Latency extends BenchCommand {
 }
 
 /** Adds the suffix .histogram, except to pipes and devices. */
-const fileOf = (path: string): string => (streamAt(path) === undefined ? `${path}.histogram` : path)
+const toHistogramPath = (path: string): string =>
+  streamAt(path) === undefined ? `${path}.histogram` : path
 
 /**
  * Reduces the servers in the settings to the one that the connection has chosen, because the

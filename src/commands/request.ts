@@ -44,7 +44,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
   /** `rtt` is the time until the reply. */
   async run() {
     const {args, flags} = await this.parse(Request)
-    const requests = await this.requestsOf(args.subject, args.body, flags)
+    const requests = await this.readRequests(args.subject, args.body, flags)
     const untilEmpty = flags['wait-for-empty'] ?? false
     const replies = flags.replies ?? (untilEmpty ? 0 : 1)
     const {timeout} = await this.settings()

@@ -39,7 +39,7 @@ export default class Traffic extends WatchCommand<Round> {
           failure = error
           return
         }
-        const kind = kindOf(message.subject)
+        const kind = classifySubject(message.subject)
         const {msgs, bytes} = counts.get(kind) ?? {msgs: 0, bytes: 0}
         counts.set(kind, {msgs: msgs + 1, bytes: bytes + message.data.length})
       },
@@ -106,5 +106,5 @@ const KINDS: [kind: string, beginning: string][] = [
   ['Replies through gateways', '_GR_.'],
 ]
 
-const kindOf = (subject: string): string =>
+const classifySubject = (subject: string): string =>
   KINDS.find(([, beginning]) => subject.startsWith(beginning))?.[0] ?? 'Messages'

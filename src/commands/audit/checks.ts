@@ -21,7 +21,7 @@ export default class AuditChecks extends NatsCommand {
       check.suite,
       check.code,
       check.description,
-      settingsOf(check),
+      formatSettings(check),
     ])
     const options = {shorten: [3], drop: [0]}
     this.log(() =>
@@ -32,7 +32,7 @@ export default class AuditChecks extends NatsCommand {
 }
 
 /** `memory (90%), store (90%)` */
-const settingsOf = ({configuration}: CheckInfo) =>
+const formatSettings = ({configuration}: CheckInfo) =>
   Object.values(configuration)
     .map(({key, default: value, unit}) => `${key} (${number(value)}${unit})`)
     .join(', ')

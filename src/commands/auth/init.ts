@@ -134,7 +134,7 @@ export default class AuthInit extends NatsCommand {
       writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),
     )
 
-    const sections = Object.entries({Created: rowsOf(created), Unchanged: rowsOf(unchanged)})
+    const sections = Object.entries({Created: toRows(created), Unchanged: toRows(unchanged)})
       .filter(([, rows]) => rows.length > 0)
       .map(([title, rows]) => ({title, rows}))
     this.log(renderRecord(`Operator ${name} is ready`, sections))
@@ -189,7 +189,7 @@ function refuseOtherUrls(name: string, known: string[], wanted: string[]): void 
   }
 }
 
-const rowsOf = (parts: Part[]): Row[] =>
+const toRows = (parts: Part[]): Row[] =>
   [...new Set(parts.map(({kind}) => kind))].map((kind) => [
     kind,
     parts.filter((part) => part.kind === kind).map(({name}) => name),

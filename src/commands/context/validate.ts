@@ -28,8 +28,10 @@ export default class ContextValidate extends NatsCommand {
     if (names.length === 0) this.log('No known contexts')
     const results = checks.map(({result}) => result)
     const failed = checks.filter(({result}) => !result.valid)
-    if (failed.length === 0) return results
-    const exitCode = args.name === undefined ? ExitCode.Failed : failed[0]!.exitCode
+    const [firstFailed] = failed
+    if (!firstFailed) return results
+
+    const exitCode = args.name === undefined ? ExitCode.Failed : firstFailed.exitCode
     const faults = failed.flatMap(({result: {name, faults}}) =>
       faults.map((fault) => `${name}: ${fault}`),
     )

@@ -81,7 +81,9 @@ export default class DeadLettersDrop extends NatsCommand {
     }
 
     if (flags['dry-run']) return this.preview(`delete ${describe(items)}`, result)
-    const streams = [...messagesOf(items), ...lettersOf(api, items)].map(({stream}) => stream)
+    const streams = [...toMessageTargets(items), ...toLetterTargets(api, items)].map(
+      ({stream}) => stream,
+    )
     const change = {
       effect: `delete ${describe(items)}`,
       question: `Delete ${describe(items)}?`,
@@ -97,9 +99,9 @@ export default class DeadLettersDrop extends NatsCommand {
 
     // Messages are deleted first: after a failure, the remaining dead letters show what is left to
     // do.
-    const messages = await removeMessages(messagesOf(left), announcement, interrupt)
+    const messages = await removeMessages(toMessageTargets(left), announcement, interrupt)
     const letters = await removeMessages(
-      lettersOf(api, left),
+      toLetterTargets(api, left),
       announcement,
       interrupt,
       messages.error,
@@ -126,14 +128,14 @@ function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage
   })
 }
 
-const lettersOf = (api: JetStreamApi, items: Item[]): RemovalTarget[] =>
+const toLetterTargets = (api: JetStreamApi, items: Item[]): RemovalTarget[] =>
   items.map(({letter: {store, id}}) => ({api, stream: store, sequence: id}))
 
 /**
  * The messages to delete. Each is returned once, although several consumers may have given up on
  * it.
  */
-function messagesOf(items: Item[]): RemovalTarget[] {
+function toMessageTargets(items: Item[]): RemovalTarget[] {
   const messages = new Map<string, RemovalTarget>()
   for (const {letter, origin, held} of items) {
     const {stream, sequence} = letter
@@ -144,7 +146,7 @@ function messagesOf(items: Item[]): RemovalTarget[] {
 
 /** `12 dead letters and 11 messages from ORDERS` */
 function describe(items: Item[]): string {
-  const messages = messagesOf(items)
+  const messages = toMessageTargets(items)
   const streams = [...new Set(messages.map(({stream}) => stream))]
   const ofMessages =
     messages.length > 0

@@ -28,7 +28,7 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
     const {args} = await this.parse(KvDiff)
     const {first, second} = args
     const keys = (args.key ?? []).map(checkPattern)
-    for (const name of [first, second]) checkBucket(bucketOf(name))
+    for (const name of [first, second]) checkBucket(stripContext(name))
     const one = await this.openBucket(first)
     const other = await this.openBucket(second)
 
@@ -55,11 +55,11 @@ Prints keys that are missing from one bucket and keys whose values differ. The e
     const slash = name.lastIndexOf('/')
     const api =
       slash < 0 ? await this.jetstream() : await this.connectJetStream(name.slice(0, slash))
-    return Bucket.open(api, bucketOf(name))
+    return Bucket.open(api, stripContext(name))
   }
 }
 
-const bucketOf = (name: string) => name.slice(name.lastIndexOf('/') + 1)
+const stripContext = (name: string) => name.slice(name.lastIndexOf('/') + 1)
 
 function summary(
   {equal, value, only_first, only_second}: DiffCounts,

@@ -28,7 +28,7 @@ ${TTL_NOTE}`
     const {revision: expected} = entry
     const headers = entry.headers?.filter(describesValue)
     const encoder = await this.codecs.encoder({encode: readBodyKind(headers)?.compression})
-    const value = await textOf(entry)
+    const value = await readEditableText(entry)
 
     // Editors end a file with a newline, which the value of a key seldom has.
     const ending = value.at(-1) === NEWLINE ? '' : '\n'
@@ -64,7 +64,7 @@ const NEWLINE = 10
  *
  * @throws CliError if it is not text
  */
-async function textOf({bucket, key, value, headers}: Entry): Promise<Buffer> {
+async function readEditableText({bucket, key, value, headers}: Entry): Promise<Buffer> {
   const name = `the value of ${bucket} > ${key}`
   const {format, compression} = readBodyKind(headers) ?? {}
 

@@ -79,7 +79,7 @@ export default class ServerGenerate extends NatsCommand {
     const template = named ?? (await askChoice('Template', '--template', offered, 'development'))
     const folder = args.target ?? (await askText('Folder to write to', 'TARGET', template))
     const {name = 'local'} = flags
-    const servers = serversFor(templates[template].servers, name, flags)
+    const servers = planServers(templates[template].servers, name, flags)
     const choices = {name, folder, ...(await certificates(template, flags))}
     if (flags.operator !== undefined && template !== 'operator') {
       throw new UsageError('--operator is for the template operator')
@@ -125,7 +125,7 @@ export default class ServerGenerate extends NatsCommand {
 
 type Places = {hosts?: string; port?: number}
 
-function serversFor(
+function planServers(
   suffixes: string[],
   name: string,
   {hosts = '127.0.0.1', port = 4222}: Places,

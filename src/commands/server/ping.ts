@@ -36,7 +36,7 @@ export default class ServerPing extends NatsCommand {
     const {pinged, rtts, faults} = await this.ping(flags, args.expect || undefined)
 
     if (rtts.length > 0) {
-      const {min, avg, max} = summaryOf(rtts)
+      const {min, avg, max} = summarize(rtts)
       const figures = `max: ${max.toFixed(2)} min: ${min.toFixed(2)} avg: ${avg.toFixed(2)}`
       this.log(`\n---- ping statistics ----\n${rtts.length} replies ${figures}`)
       if (flags.count > 1) this.log(renderPinged(pinged))
@@ -49,17 +49,17 @@ export default class ServerPing extends NatsCommand {
     }
 
     const result = pinged.map(({rtts: own, ...server}) => {
-      const times = Object.entries(summaryOf(own)).map(([name, value]) => [
+      const times = Object.entries(summarize(own)).map(([name, value]) => [
         name,
         Math.round(value * 1e6),
       ])
       return {
         ...server,
         received: own.length,
-        ...(Object.fromEntries(times) as ReturnType<typeof summaryOf>),
+        ...(Object.fromEntries(times) as ReturnType<typeof summarize>),
       }
     })
-    return complete(result, [...faults, ...silencesOf(pinged)])
+    return complete(result, [...faults, ...findMissedPings(pinged)])
   }
 
   /** Pings all servers until a signal, and prints each response. */
@@ -132,7 +132,7 @@ function addRound(known: Map<string, Pinged>, answers: Answer[]): void {
   for (const pinged of known.values()) pinged.sent++
 }
 
-function summaryOf(values: number[]): {min: number; avg: number; p99: number; max: number} {
+function summarize(values: number[]): {min: number; avg: number; p99: number; max: number} {
   const sorted = values.toSorted((a, b) => a - b)
   return {
     min: sorted[0]!,
@@ -144,7 +144,7 @@ function summaryOf(values: number[]): {min: number; avg: number; p99: number; ma
 
 function renderPinged(servers: Pinged[]): Span {
   const rows = servers.map(({name, cluster, sent, rtts}) => {
-    const {min, avg, p99, max} = summaryOf(rtts)
+    const {min, avg, p99, max} = summarize(rtts)
     const loss = `${Number(((100 * (sent - rtts.length)) / sent).toFixed(1))}%`
     return [name, cluster, sent, rtts.length, loss, ...[min, avg, p99, max].map(duration)]
   })
@@ -153,7 +153,7 @@ function renderPinged(servers: Pinged[]): Span {
 }
 
 /** Servers that stopped responding. */
-const silencesOf = (servers: Pinged[]): Fault[] =>
+const findMissedPings = (servers: Pinged[]): Fault[] =>
   servers.flatMap(({name, sent, rtts}) =>
     rtts.length < sent
       ? [{server: name, problem: `it did not answer ${sent - rtts.length} of ${sent} times`}]

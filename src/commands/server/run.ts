@@ -67,7 +67,7 @@ export default class ServerRun extends LaunchCommand<
       (line) => flags.trace || (isRunning && /\[(WRN|ERR|FTL)\]/.test(line)),
     )
     const interrupt = this.untilClosed()
-    const config = operator ? await configFor(operator) : flags.config
+    const config = operator ? await createOperatorConfig(operator) : flags.config
 
     // Without a context for the system account, the server accepts any login.
     const systemPassword = context !== undefined && config === undefined ? randomUUID() : undefined
@@ -118,7 +118,7 @@ const findOperator = async (name: string) =>
   (await import('../../lib/auth/select.ts')).chooseOperator(name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
-async function configFor(operator: Operator): Promise<string> {
+async function createOperatorConfig(operator: Operator): Promise<string> {
   const {listAccounts} = await import('../../lib/auth/store.ts')
   const {serverConfig} = await import('../../lib/auth/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))

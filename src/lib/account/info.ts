@@ -27,13 +27,13 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
   ]
 }
 
-const limitOf = (value: Integer | undefined, show: (value: Integer) => string) =>
+const formatLimit = (value: Integer | undefined, show: (value: Integer) => string) =>
   value !== undefined && value > 0 ? show(value) : 'Unlimited'
 const ofLimit = (
   used: Integer | undefined,
   value: Integer | undefined,
   show: (value: Integer) => string,
-) => `${show(used ?? 0)} of ${limitOf(value, show)}`
+) => `${show(used ?? 0)} of ${formatLimit(value, show)}`
 
 function tierSections(name: string, usage: Usage): Section[] {
   const {reserved_memory = 0, reserved_storage = 0} = usage
@@ -41,19 +41,22 @@ function tierSections(name: string, usage: Usage): Section[] {
   const reserved = (value: Integer) => (value > 0 ? ` (${bytes(value)} reserved)` : '')
   const requirements: Row[] = [
     ['Stream Requires Max Bytes Set', limits.max_bytes_required === true],
-    ['Consumer Maximum Ack Pending', limitOf(limits.max_ack_pending, number)],
+    ['Consumer Maximum Ack Pending', formatLimit(limits.max_ack_pending, number)],
   ]
 
   const resources: Row[] = [
     ['Memory', `${ofLimit(usage.memory, limits.max_memory, bytes)}${reserved(reserved_memory)}`],
-    ['Memory Per Stream', limitOf(limits.memory_max_stream_bytes, bytes)],
+    ['Memory Per Stream', formatLimit(limits.memory_max_stream_bytes, bytes)],
     [
       'Storage',
       `${ofLimit(usage.storage, limits.max_storage, bytes)}${reserved(reserved_storage)}`,
     ],
-    ['Storage Per Stream', limitOf(limits.storage_max_stream_bytes, bytes)],
+    ['Storage Per Stream', formatLimit(limits.storage_max_stream_bytes, bytes)],
     ['Streams', ofLimit(usage.streams, limits.max_streams, number)],
-    ['Consumers', limitOf(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`)],
+    [
+      'Consumers',
+      formatLimit(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`),
+    ],
   ]
 
   return [

@@ -73,7 +73,7 @@ export function completeImport(
 ): Import {
   const imported = {...wanted}
   const own = account.claims.sub
-  const exported = source && exportFor(source, imported, own)
+  const exported = source && findExport(source, imported, own)
 
   if (exported?.account_token_position) {
     const tokens = imported.subject.split('.')
@@ -88,7 +88,7 @@ export function completeImport(
   return imported
 }
 
-function exportFor(source: Account, {subject, type}: Import, own: string): Export {
+function findExport(source: Account, {subject, type}: Import, own: string): Export {
   const all = source.claims.nats.exports ?? []
   const found = all.find((exported) => exported.type === type && covers(exported.subject, subject))
   if (!found) {

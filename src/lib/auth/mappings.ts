@@ -72,7 +72,8 @@ export function listTargets(mappings: Mappings = {}, source: string): Mapping[] 
 
 /** Servers read a missing weight as 100. */
 export const getWeight = ({weight}: Mapping): number => weight || 100
-const sumOf = (targets: Mapping[]) => targets.reduce((sum, target) => sum + getWeight(target), 0)
+const sumWeights = (targets: Mapping[]) =>
+  targets.reduce((sum, target) => sum + getWeight(target), 0)
 
 /** Adds targets to the mapping of a subject. Refuses mappings that servers would reject. */
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
@@ -89,7 +90,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
   }
 
   for (const cluster of new Set(all.map((mapping) => mapping.cluster ?? ''))) {
-    const sum = sumOf(all.filter((mapping) => (mapping.cluster ?? '') === cluster))
+    const sum = sumWeights(all.filter((mapping) => (mapping.cluster ?? '') === cluster))
     if (sum > 100) {
       throw new UsageError(
         `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would be ${number(sum)} in all, of 100 at most`,
@@ -110,6 +111,6 @@ export function renderMapping(source: string, targets: Mapping[]): string {
     null,
   ])
   return renderRecord('Subject mappings', [
-    {title: 'Configuration', rows: [...rows, ['Total weight', sumOf(targets)]]},
+    {title: 'Configuration', rows: [...rows, ['Total weight', sumWeights(targets)]]},
   ])
 }

@@ -103,9 +103,9 @@ function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: b
 
     const queues = list.filter((subject) => checkPermission(subject, flag, isRole))
     // Servers would read the queue group as a part of the subject.
-    if (queues.length > 0 && list.some(hasTemplate)) {
+    if (queues[0] !== undefined && list.some(hasTemplate)) {
       throw new UsageError(
-        `${flag}: ${quote(queues[0]!)} has a queue group, which cannot be combined with functions`,
+        `${flag}: ${quote(queues[0])} has a queue group, which cannot be combined with functions`,
       )
     }
 

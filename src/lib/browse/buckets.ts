@@ -50,7 +50,7 @@ function bucketList(
   const isKv = kind === KV
   const titles = isKv ? ['Values', 'Size', 'History', 'TTL'] : ['Size', 'TTL']
   const head = ['Bucket', ...titles, 'Last Update', 'Leader', 'Problem']
-  const labelOf = (stream: string) => toBucketName(kind, stream) ?? stream
+  const toLabel = (stream: string) => toBucketName(kind, stream) ?? stream
 
   return streamSource(api, {
     head,
@@ -70,9 +70,9 @@ function bucketList(
       ...(isKv ? {values: ({info}) => info?.state.messages ?? 0} : {}),
     },
     isShown: (stream) => toBucketName(kind, stream) !== undefined,
-    label: labelOf,
+    label: toLabel,
     item: (stream) => {
-      const bucket = labelOf(stream.name)
+      const bucket = toLabel(stream.name)
       const problem = findWorstProblem(stream)
       const {info} = stream
       const figures = info ? (isKv ? kvCells : objectCells)(info) : titles.map(() => '')

@@ -53,10 +53,10 @@ export function findSystemContext({context, server}: Settings): string | undefin
   const isOfContext = ['context', 'default'].includes(server.source.from)
   if (context === undefined || !isOfContext || !contextNames().includes(name)) return undefined
   const system = resolveSettings({}, {}, findContext(name))
-  return addressesOf(system) === addressesOf({server}) ? name : undefined
+  return formatAddresses(system) === formatAddresses({server}) ? name : undefined
 }
 
-const addressesOf = ({server}: Pick<Settings, 'server'>): string =>
+const formatAddresses = ({server}: Pick<Settings, 'server'>): string =>
   server.value.map(formatAddress).sort().join(' ')
 
 /** Removes the variables that would take precedence over the settings of a context. */

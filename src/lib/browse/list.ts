@@ -104,7 +104,7 @@ export class ListView implements View {
 
   async load(size: Size): Promise<void> {
     const {first, filter, order} = this
-    const query = {first, count: linesOf(size), filter, order}
+    const query = {first, count: countVisibleRows(size), filter, order}
     this.latest = query
     const found = await this.source.read(query)
     if (this.latest !== query) return
@@ -134,7 +134,7 @@ export class ListView implements View {
   }
 
   press(key: string, size: Size): boolean | undefined {
-    const distance = getScrollDistance(key, linesOf(size))
+    const distance = getScrollDistance(key, countVisibleRows(size))
     if (distance !== undefined) return this.move(distance, size)
 
     const {orders} = this.source
@@ -160,7 +160,7 @@ export class ListView implements View {
   /** Returns whether other items have become visible. */
   private move(distance: number, size: Size): boolean {
     const {first} = this
-    const lines = linesOf(size)
+    const lines = countVisibleRows(size)
     this.selected = Math.max(0, Math.min(this.selected + distance, this.found.total - 1))
     this.first = Math.max(
       0,
@@ -172,7 +172,7 @@ export class ListView implements View {
 }
 
 /** The first line has the titles of the columns. */
-const linesOf = ({height}: Size) => Math.max(1, height - 1)
+const countVisibleRows = ({height}: Size) => Math.max(1, height - 1)
 
 /**
  * For each order, a function that returns the value to sort by, largest first. Of two values, the

@@ -186,10 +186,10 @@ async function readConsumers(api: JetStreamApi, stream: string): Promise<Consume
  * The number of messages that a consumer has not processed: not delivered yet, or not acknowledged
  * yet.
  */
-const lagOf = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer =>
+const getLag = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): Integer =>
   plus(num_pending, num_ack_pending)
 
-const largestLag = ({consumers}: Known): Integer => consumers.map(lagOf).reduce(greatest, 0)
+const largestLag = ({consumers}: Known): Integer => consumers.map(getLag).reduce(greatest, 0)
 
 const perSecond = (rate: number | undefined): string =>
   rate === undefined ? '-' : number(Math.round(rate))
@@ -338,8 +338,8 @@ function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): List
 Press a to create one, or tab for the messages.`,
     actions: [{key: 'a', line: `${formatCommandLine('consumer add', stream)} `}],
     orders: {
-      problem: (info) => byProblem(problemOfConsumer(info), lagOf(info)),
-      lag: lagOf,
+      problem: (info) => byProblem(problemOfConsumer(info), getLag(info)),
+      lag: getLag,
       name: undefined,
       'ack pending': ({num_ack_pending: pending = 0}) => pending,
       redelivered: ({num_redelivered: redelivered = 0}) => redelivered,
@@ -350,7 +350,7 @@ Press a to create one, or tab for the messages.`,
       for (const consumer of consumers.filter(({created}) => created)) {
         lags.set(
           consumer.name,
-          [...(lags.get(consumer.name) ?? []), Number(lagOf(consumer))].slice(-PLOTTED),
+          [...(lags.get(consumer.name) ?? []), Number(getLag(consumer))].slice(-PLOTTED),
         )
       }
       return consumers
@@ -360,7 +360,7 @@ Press a to create one, or tab for the messages.`,
       const problem = problemOfConsumer(info)
       const cells = [
         name,
-        number(lagOf(info)),
+        number(getLag(info)),
         sparkline(lags.get(name) ?? []),
         number(info.num_ack_pending ?? 0),
         number(info.num_redelivered ?? 0),

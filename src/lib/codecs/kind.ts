@@ -85,14 +85,14 @@ export function parseKind(text: string, where: string, more = ''): BodyKind {
  * for an unknown compression.
  */
 export function readBodyKind(headers: HeaderList = []): BodyKind | undefined {
-  const headerOf = (wanted: string) =>
+  const readHeader = (wanted: string) =>
     headers.find(([name]) => name.toLowerCase() === wanted)?.[1].toLowerCase()
-  const coding = headerOf('content-encoding')?.trim() || 'identity'
+  const coding = readHeader('content-encoding')?.trim() || 'identity'
   const compression = compressions.find((name) => COMPRESSIONS[name].includes(coding))
   if (!compression && coding !== 'identity') return undefined
 
   // CloudEvents in binary mode have the type in an attribute.
-  const type = (headerOf('content-type') ?? headerOf('ce-datacontenttype') ?? '')
+  const type = (readHeader('content-type') ?? readHeader('ce-datacontenttype') ?? '')
     .split(';', 1)[0]!
     .trim()
 

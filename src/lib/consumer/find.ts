@@ -64,7 +64,7 @@ export function consumerFilter(
     ({created, delivered}) => now - Date.parse(delivered?.last_active ?? created) >= idle!,
   )
   criteria.add(created, (info) => now - Date.parse(info.created) >= created!)
-  criteria.atMost(options.replicas || undefined, replicasOf)
+  criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
   criteria.add(options.pinned, ({priority_groups}) =>
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
@@ -91,5 +91,5 @@ function compileCondition(source: string): Condition {
 const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
-const replicasOf = ({config, cluster}: ConsumerInfo) =>
+const countReplicas = ({config, cluster}: ConsumerInfo) =>
   config.num_replicas || listPeers(cluster).length + 1

@@ -31,10 +31,10 @@ export async function checkAgain(
 ): Promise<(letter: Letter) => boolean> {
   for (const origin of origins) await currentInfo(origin.api, origin)
   const current = await Promise.all(stores.map((store) => currentInfo(api, store)))
-  const keyOf = ({store, id}: Letter) => `${store} ${id}`
+  const toKey = ({store, id}: Letter) => `${store} ${id}`
   // The first reading has printed the warnings.
-  const existing = new Set((await readLetters(api, current, () => {})).map(keyOf))
-  return (letter) => existing.has(keyOf(letter))
+  const existing = new Set((await readLetters(api, current, () => {})).map(toKey))
+  return (letter) => existing.has(toKey(letter))
 }
 
 async function currentInfo(

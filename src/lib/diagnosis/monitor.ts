@@ -48,7 +48,7 @@ function parseSwitch(text: string): boolean | undefined {
 type Readers = {[name: string]: {wanted: string; read: (text: string) => unknown; flag: unknown}}
 type Thresholds<R extends Readers> = {[name in keyof R]?: NonNullable<ReturnType<R[name]['read']>>}
 
-const flagsOf = <R extends Readers>(thresholds: R) =>
+const toFlags = <R extends Readers>(thresholds: R) =>
   Object.fromEntries(Object.entries(thresholds).map(([name, {flag}]) => [name, flag])) as {
     [name in keyof R]: R[name]['flag']
   }
@@ -58,7 +58,7 @@ const flagsOf = <R extends Readers>(thresholds: R) =>
  * `io.nats.monitor.enabled` is false there. Invalid thresholds are reported as a status, because
  * they would never raise an alert.
  */
-function thresholdsOf<R extends Readers>(
+function readThresholds<R extends Readers>(
   readers: R,
   {metadata}: {metadata?: unknown},
   given: Thresholds<R>,
@@ -96,7 +96,7 @@ export const STREAM_THRESHOLDS = {
   'subjects-critical': atCount('Critical at this many subjects or more'),
 }
 
-export const streamFlags = flagsOf(STREAM_THRESHOLDS)
+export const streamFlags = toFlags(STREAM_THRESHOLDS)
 /** Durations are in milliseconds. */
 export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
 
@@ -105,7 +105,7 @@ export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
  * `io.nats.monitor.msgs-warn`.
  */
 export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): CheckVerdict {
-  const {thresholds, problems} = thresholdsOf(STREAM_THRESHOLDS, info.config, given)
+  const {thresholds, problems} = readThresholds(STREAM_THRESHOLDS, info.config, given)
   return merged([
     {statuses: problems, measures: []},
     checkContent(info, thresholds),
@@ -274,12 +274,12 @@ export const CONSUMER_THRESHOLDS = {
   },
 }
 
-export const consumerFlags = flagsOf(CONSUMER_THRESHOLDS)
+export const consumerFlags = toFlags(CONSUMER_THRESHOLDS)
 export type ConsumerThresholds = Thresholds<typeof CONSUMER_THRESHOLDS>
 
 /** Compares the state of a consumer with thresholds, like `monitorStream`. */
 export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = {}): CheckVerdict {
-  const {thresholds, problems} = thresholdsOf(CONSUMER_THRESHOLDS, info.config, given)
+  const {thresholds, problems} = readThresholds(CONSUMER_THRESHOLDS, info.config, given)
   const counts = COUNTS.map(([field, flag, name, title, help]) => ({
     title,
     name,

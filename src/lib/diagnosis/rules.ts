@@ -192,9 +192,11 @@ export function wrongClocks(system: System): Problem[] {
 /** Compares each version with the most common one. */
 export function differentVersions(system: System): Problem[] {
   const {servers} = system
-  const countOf = ({version}: ServerFacts) =>
+  const countSameVersion = ({version}: ServerFacts) =>
     servers.filter((other) => other.version === version).length
-  const usual = servers.reduce((best, server) => (countOf(server) > countOf(best) ? server : best))
+  const usual = servers.reduce((best, server) =>
+    countSameVersion(server) > countSameVersion(best) ? server : best,
+  )
 
   return ofServers(
     system,

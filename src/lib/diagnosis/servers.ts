@@ -33,7 +33,7 @@ export const describeSpace = ({used, limit}: Space, show: (value: number) => str
 type Certificate = {use: string; expires: number}
 
 /** Servers before 2.11 do not report their certificates. */
-function certificatesOf(data: Json): Certificate[] {
+function readCertificates(data: Json): Certificate[] {
   const {cluster, gateway, leaf, mqtt, websocket} = data
   const listeners = {
     clients: data,
@@ -165,7 +165,7 @@ export function readVariables({server, data, rtt}: Answer): ServerFacts {
     openMonitoring: port && ['0.0.0.0', '::', ''].includes(host) ? `${host}:${port}` : undefined,
     authRequired: variables.auth_required,
     tlsRequired: variables.tls_required,
-    certificates: certificatesOf(data),
+    certificates: readCertificates(data),
     gateways: variables.gateway.gateways
       .map(({name}) => name)
       .filter((name) => name !== server.cluster),

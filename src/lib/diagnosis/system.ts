@@ -166,7 +166,7 @@ export async function readSystem(ask: AskServers): Promise<System> {
     }
   }
 
-  for (const stream of streams.values()) stream.problems = problemsOf(stream)
+  for (const stream of streams.values()) stream.problems = findUrgentProblems(stream)
   const faults = [missing, ...others].flat()
   return {
     servers,
@@ -274,7 +274,7 @@ export const consumerTitle = (stream: SystemStream, consumer: string): string =>
 /**
  * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
  */
-const problemsOf = ({name, info, consumers}: SystemStream): StreamProblem[] =>
+const findUrgentProblems = ({name, info, consumers}: SystemStream): StreamProblem[] =>
   info && !name.startsWith('$')
     ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
     : []

@@ -119,7 +119,7 @@ export async function eventWriter(
   view: Selection & Form,
 ): Promise<EventWriter> {
   const isColored = hasColor(1)
-  const render = rendererOf(view, isColored ? await styles() : undefined)
+  const render = chooseRenderer(view, isColored ? await styles() : undefined)
   return {
     message(frame: Frame, details: Numbered | Delivered) {
       const event = readEvent(
@@ -145,7 +145,7 @@ export async function eventWriter(
 type Form = {json?: boolean; cloudevent?: boolean; short?: boolean}
 
 /** @param styles undefined without colours */
-function rendererOf({json, cloudevent, short}: Form, styles?: Styles): (event: Event) => Text {
+function chooseRenderer({json, cloudevent, short}: Form, styles?: Styles): (event: Event) => Text {
   if (cloudevent) return (event) => toJson(toCloudEvent(event), json ? undefined : 2)
   if (json) return renderJson
   const emphasize = (text: string, severity: EventSeverity): Text => {
@@ -166,17 +166,17 @@ type Emphasize = (text: string, severity: EventSeverity) => Text
 
 function renderLine(event: Event, emphasize: Emphasize): Text {
   const {label, line, severity} = event.description ?? describeUnknown(event)
-  return styled`${timeOf(event.time)} ${emphasize(`[${label}]`, severity)} ${line}`
+  return styled`${formatTime(event.time)} ${emphasize(`[${label}]`, severity)} ${line}`
 }
 
 function renderBlock(event: Event, emphasize: Emphasize): Text {
   const {title, severity, facts, parts = {}} = event.description ?? describeUnknown(event)
-  const sections = Object.entries(parts).map(([title, part]) => ({title, rows: rowsOf(part)}))
+  const sections = Object.entries(parts).map(([title, part]) => ({title, rows: toRows(part)}))
   const headline = emphasize(
-    `[${timeOf(event.time)}] ${event.id && `[${event.id}] `}${title}`,
+    `[${formatTime(event.time)}] ${event.id && `[${event.id}] `}${title}`,
     severity,
   )
-  return styled`${headline}${renderRecord('', [{rows: rowsOf(facts)}, ...sections])}\n`
+  return styled`${headline}${renderRecord('', [{rows: toRows(facts)}, ...sections])}\n`
 }
 
 function describeUnknown({type, subject, text}: Event): EventDescription {
@@ -193,11 +193,11 @@ function describeUnknown({type, subject, text}: Event): EventDescription {
   }
 }
 
-const rowsOf = (facts: EventFacts): Section['rows'] =>
+const toRows = (facts: EventFacts): Section['rows'] =>
   Object.entries(facts).map(([label, value]) => [label, value.length > 0 ? value : undefined])
 
 /** The time of day, and the date unless it is today. */
-const timeOf = (time: Date): string =>
+const formatTime = (time: Date): string =>
   time.toDateString() === new Date().toDateString() ? clock(time) : dateTime(time)
 
 const SCHEMAS = 'https://raw.githubusercontent.com/nats-io/jsm.go/master/schemas'

@@ -60,7 +60,7 @@ export const addFlags = {
 
 type Options = Given<typeof addFlags & typeof editFlags>
 
-const subjectsOf = (bucket: string) => `$KV.${bucket}.>`
+const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
 
 /** Accepts the name of the stream of a bucket, too. */
 const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
@@ -82,7 +82,7 @@ export function newKvConfig(bucket: string, options: Options): StreamConfig {
     discard: 'new',
     deny_delete: true,
     allow_rollup_hdrs: true,
-    ...(mirror === undefined ? {subjects: [subjectsOf(bucket)]} : {mirror_direct: true}),
+    ...(mirror === undefined ? {subjects: [toKeysSubject(bucket)]} : {mirror_direct: true}),
   }
   return changeKvConfig(base, bucket, options)
 }
@@ -107,7 +107,7 @@ export function changeKvConfig(
 
   const isDetached = options['no-mirror'] && before.mirror
   const base = isDetached
-    ? {...before, mirror: undefined, mirror_direct: false, subjects: [subjectsOf(bucket)]}
+    ? {...before, mirror: undefined, mirror_direct: false, subjects: [toKeysSubject(bucket)]}
     : before
 
   const config = applyBucketOptions(base, options, {
@@ -146,7 +146,7 @@ function addSources(
     if (all.some(({name, external}) => name === stream && !external)) continue
     all.push({
       name: stream,
-      subject_transforms: [{src: subjectsOf(source), dest: subjectsOf(bucket)}],
+      subject_transforms: [{src: toKeysSubject(source), dest: toKeysSubject(bucket)}],
     })
   }
 

@@ -62,7 +62,7 @@ export async function diffBuckets(
   const revisions: Integer[] = []
   const digests: [number[], number[]] = [[], []]
 
-  const digestOf = (value: Buffer): [number, number] => {
+  const hashValue = (value: Buffer): [number, number] => {
     const digest = hash('sha256', value, 'buffer')
     return [digest.readUIntBE(0, 6), digest.readUIntBE(6, 6)]
   }
@@ -70,7 +70,7 @@ export async function diffBuckets(
   await read(first, false, (key, revision, value) => {
     if (index.add(key) < 0) return
     revisions.push(revision)
-    for (const [i, part] of digestOf(value).entries()) digests[i]!.push(part)
+    for (const [i, part] of hashValue(value).entries()) digests[i]!.push(part)
   })
 
   const isFound = new Uint8Array(index.size)
@@ -78,7 +78,7 @@ export async function diffBuckets(
     const number = index.find(key)
     if (number < 0) return differs('only_second', key, null, revision)
     isFound[number] = 1
-    if (digestOf(value).every((part, i) => part === digests[i]![number])) counts.equal++
+    if (hashValue(value).every((part, i) => part === digests[i]![number])) counts.equal++
     else differs('value', key, revisions[number]!, revision)
   })
   if (isFound.every(Boolean)) return counts

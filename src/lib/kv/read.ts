@@ -25,7 +25,7 @@ export const currentValue = async (
   key: string,
   revision: Integer = 0,
 ): Promise<Entry> =>
-  checkValue(bucket, await find(bucket, queryFor(bucket, key, revision)), key, revision)
+  checkValue(bucket, await find(bucket, buildQuery(bucket, key, revision)), key, revision)
 
 /**
  * Like `currentValue`, for commands that only show the value: without a leader, it is read from a
@@ -40,7 +40,7 @@ export async function readShownValue(
   {revision = 0, warn}: {revision?: Integer; warn: (text: string) => void},
 ): Promise<Entry> {
   const assumed = Bucket.assume(api, name)
-  const query = queryFor(assumed, key, revision)
+  const query = buildQuery(assumed, key, revision)
 
   // Requested at the same time as the information about the bucket, which only matters for mirrors.
   const early = find(assumed, query)
@@ -77,7 +77,7 @@ export async function checkHasValue(
   return true
 }
 
-const queryFor = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>
+const buildQuery = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>
   revision > 0 ? {seq: revision} : {last_by_subj: bucket.subject(key)}
 
 function checkValue(

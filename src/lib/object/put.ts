@@ -117,7 +117,7 @@ async function putOnce(
     const started = performance.now()
     const sent = await sender.send(source, progress)
     if (performance.now() - started > LONG_MS) await checkChunks(api, bucket, subject, sent.chunks)
-    stored = await commit(api, metaOf(object, nuid, sent, source.modified), before)
+    stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
   } catch (error) {
     if (error instanceof UncommittedError || !sender.mayHaveStored()) throw error
 
@@ -177,7 +177,7 @@ async function removeReplaced(
 }
 
 /** The metadata of a new object, in the order of the Go client. */
-function metaOf(
+function buildMeta(
   object: NewObject,
   nuid: string,
   {size, chunks, digest}: Sent,

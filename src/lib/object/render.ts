@@ -21,11 +21,11 @@ export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): s
     ['Link', options?.link && linkTarget(options.link)],
     [
       'Headers',
-      linesOf(
+      formatPairs(
         Object.entries(headers).flatMap(([name, values]) => values.map((value) => [name, value])),
       ),
     ],
-    ['Metadata', linesOf(Object.entries(metadata).filter(([key]) => key !== MODIFIED))],
+    ['Metadata', formatPairs(Object.entries(metadata).filter(([key]) => key !== MODIFIED))],
   ] satisfies Parameters<typeof renderRecord>[1][number]['rows']
   return renderRecord(`Object information for ${bucket} > ${name}`, [{rows}])
 }
@@ -42,7 +42,7 @@ export const describeContent = ({size, chunks, options}: ObjectMeta): string =>
     ? `link to ${linkTarget(options.link)}`
     : `${bytes(size)} bytes in ${number(chunks)} chunks`
 
-const linesOf = (pairs: string[][]): string[] | undefined =>
+const formatPairs = (pairs: string[][]): string[] | undefined =>
   pairs.length > 0 ? pairs.map(([name, value]) => `${name}: ${value}`) : undefined
 
 type Counts = {objects: number; deleted: number; orphans: Orphan[]}

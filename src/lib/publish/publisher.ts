@@ -66,11 +66,11 @@ export class Publisher {
         await this.flood(composer.message(undefined, 1), count, signal, progress)
       } else {
         const oneByOne = sleep !== undefined || (options.oneByOne && !composer.fromStdin)
-        const waitFor = waitBefore(options)
+        const getDelay = waitBefore(options)
         for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
           for (const message of composer.messages(bodies, count)) {
             signal.throwIfAborted()
-            const wait = waitFor(message)
+            const wait = getDelay(message)
             if (wait > 0) {
               await this.settle()
               await delay(wait, signal)

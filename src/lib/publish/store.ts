@@ -58,7 +58,7 @@ export async function store(
   const {id, messages, ack} = await publishBatch(api, {
     composer,
     count: flags.count,
-    unit: unitOf(composer, flags),
+    unit: chooseUnit(composer, flags),
     signal,
     complete: (headers) => withSchedule(headers, flags, Date.now()),
     onSent({data, subject}: Outgoing) {
@@ -73,7 +73,7 @@ export async function store(
   }
 }
 
-const unitOf = (composer: Composer, {count}: PublishFlags): Unit =>
+const chooseUnit = (composer: Composer, {count}: PublishFlags): Unit =>
   composer.unit ?? (count > 1 ? 'message' : undefined)
 
 /** Publishes all messages of a command line, with many in flight. */
@@ -109,7 +109,7 @@ class StoreRun {
     this.flags = flags
     this.reporter = reporter
     this.signal = signal
-    this.unit = unitOf(composer, flags)
+    this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
     this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
@@ -152,13 +152,13 @@ class StoreRun {
     const {composer, flags, publisher, progress} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
     const isOneByOne = flags.sleep !== undefined || (composer.single && !this.isMany)
-    const waitFor = waitBefore(flags)
+    const getDelay = waitBefore(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
     for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
       for (const message of composer.messages(bodies, flags.count, skip)) {
-        const wait = waitFor(message)
+        const wait = getDelay(message)
         if (wait > 0) await delay(wait, ended)
         if (publisher.full) await publisher.ready()
         if (ended.aborted) return

@@ -72,7 +72,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
    *
    * @throws UsageError
    */
-  protected async requestsOf(
+  protected async readRequests(
     subject: string,
     body: string | undefined,
     flags: RequestFlags,

@@ -18,7 +18,7 @@ export function listFaults(message: unknown, type: string): string[] {
   const known = findType(type)
   if (!known) return [`unknown schema type ${type}: ${suggestType(type)}`]
   const json = toJson(message)
-  const validate = validatorOf(known, json.length <= MAX_SIZE_FOR_ALL_FAULTS)
+  const validate = getValidator(known, json.length <= MAX_SIZE_FOR_ALL_FAULTS)
   // Ajv does not support BigInt.
   if (validate(JSON.parse(json))) return []
   return [...new Set(validate.errors!.filter(isPlain).map(describe))]
@@ -27,7 +27,7 @@ export function listFaults(message: unknown, type: string): string[] {
 /** Compiling a schema takes longer than checking many messages. */
 const validators = new Map<string, ValidateFunction>()
 
-function validatorOf(type: string, allErrors: boolean): ValidateFunction {
+function getValidator(type: string, allErrors: boolean): ValidateFunction {
   const key = `${type} ${allErrors}`
   const known = validators.get(key)
   if (known) return known

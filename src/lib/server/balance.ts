@@ -70,7 +70,7 @@ export async function balance(
 ): Promise<BalancePlan[]> {
   const began = performance.now()
   const pause = time / closings(plans).length
-  const total = connectionsOf(plans)
+  const total = sumConnections(plans)
   await close(balancing, plans, pause)
 
   const returned = await settled(balancing, total, began)
@@ -96,11 +96,11 @@ async function settled(balancing: Balancing, total: number, began: number): Prom
   for (;;) {
     await delay(POLL_MS)
     const {plans} = await planBalancing(balancing, performance.now() - began)
-    if (connectionsOf(plans) >= total || performance.now() > end) return plans
+    if (sumConnections(plans) >= total || performance.now() > end) return plans
   }
 }
 
-const connectionsOf = (plans: BalancePlan[]) =>
+const sumConnections = (plans: BalancePlan[]) =>
   plans.reduce((sum, {connections}) => sum + connections, 0)
 
 export const closings = (plans: BalancePlan[]): {server: ServerInfo; cid: Integer}[] =>

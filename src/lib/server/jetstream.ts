@@ -48,7 +48,7 @@ export type JetStreamUsage = {
   pending: Integer
 }
 
-function usageOf(
+function readUsage(
   {name, cluster, domain}: ServerInfo,
   data: typeof SERVER,
   account: string | undefined,
@@ -118,7 +118,7 @@ type MetaServer = {
 }
 
 /** The meta group according to one server; only the leader knows its cluster and peers. */
-function metaOf(meta: typeof META, server: string): MetaState {
+function readMetaState(meta: typeof META, server: string): MetaState {
   const {cluster_size: size, leader} = meta
   const replicas = meta.replicas.map(({name, peer: id, current, offline, active, lag}) => ({
     name,
@@ -188,10 +188,10 @@ export async function askJetStream(
       return
     }
 
-    usage.push(usageOf(server, data, account))
+    usage.push(readUsage(server, data, account))
     if (meta.cluster_size === 0) return
 
-    const own = metaOf(meta, name)
+    const own = readMetaState(meta, name)
     const known = byLeader.get(own.leader)
     const state = own.leader === name || !known ? own : known
     byLeader.set(own.leader, {...state, answered: (known?.answered ?? 0) + 1})

@@ -49,7 +49,11 @@ resolver_preload {
   return {
     config,
     creds: {'app.creds': await credentials('app', app), 'sys.creds': await credentials('sys', sys)},
-    seeds: {'operator.nk': seedOf(operator), 'app.nk': seedOf(app), 'sys.nk': seedOf(sys)},
+    seeds: {
+      'operator.nk': formatSeed(operator),
+      'app.nk': formatSeed(app),
+      'sys.nk': formatSeed(sys),
+    },
   }
 }
 
@@ -58,4 +62,4 @@ async function credentials(name: string, account: KeyPair): Promise<string> {
   return Buffer.from(fmtCreds(await encodeUser(name, user, account), user)).toString()
 }
 
-const seedOf = (pair: KeyPair): string => `${Buffer.from(pair.getSeed()).toString()}\n`
+const formatSeed = (pair: KeyPair): string => `${Buffer.from(pair.getSeed()).toString()}\n`

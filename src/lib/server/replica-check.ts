@@ -92,10 +92,10 @@ export abstract class ReplicaCheck extends NatsCommand {
       },
     )
 
-    const healthOf = flags.health ? await readHealth(servers) : () => undefined
+    const getHealth = flags.health ? await readHealth(servers) : () => undefined
 
     const groups = compareReplicas(replicas, kind.compared).map((group) =>
-      group.map((replica) => ({...replica, health: healthOf(replica)})),
+      group.map((replica) => ({...replica, health: getHealth(replica)})),
     )
     const differing = groups.filter((group) => !group.every(isInSync))
     const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]

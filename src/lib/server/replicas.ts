@@ -119,22 +119,22 @@ const streamsIn = ({server, data}: Answer) =>
   )
 
 /** A server outside a cluster has no groups, and leads all its streams. */
-const groupOf = ({name, leader, replicas}: typeof GROUP, server: string) => ({
+const readGroup = ({name, leader, replicas}: typeof GROUP, server: string) => ({
   leader: name ? leader : server,
   peers: replicas.map((replica) => pick(replica, PEER)),
 })
 
-const figuresOf = (state: {[figure: string]: unknown}, ...names: string[]) =>
+const readFigures = (state: {[figure: string]: unknown}, ...names: string[]) =>
   Object.fromEntries(names.map((name) => [name, readInteger(state[name])]))
 
 export const streamReplicas = (answer: Answer): Replica[] =>
   streamsIn(answer).map(({stream: {cluster, state, stream_raft_group}, place}) => ({
     ...place,
     raft_group: stream_raft_group || cluster.raft_group,
-    ...groupOf(cluster, place.server),
+    ...readGroup(cluster, place.server),
     state: {
-      ...figuresOf(state, 'messages', 'bytes', 'num_subjects', 'num_deleted', 'consumer_count'),
-      ...figuresOf(state, 'first_seq', 'last_seq'),
+      ...readFigures(state, 'messages', 'bytes', 'num_subjects', 'num_deleted', 'consumer_count'),
+      ...readFigures(state, 'first_seq', 'last_seq'),
     },
   }))
 
@@ -147,15 +147,21 @@ export const consumerReplicas = (answer: Answer): (Replica & {stream_leader: str
       raft_group:
         stream.consumer_raft_groups.find(({name}) => name === consumer.name)?.raft_group ||
         consumer.cluster.raft_group,
-      ...groupOf(consumer.cluster, place.server),
-      stream_leader: groupOf(stream.cluster, place.server).leader,
+      ...readGroup(consumer.cluster, place.server),
+      stream_leader: readGroup(stream.cluster, place.server).leader,
       state: {
         delivered_stream_seq: consumer.delivered.stream_seq,
         delivered_consumer_seq: consumer.delivered.consumer_seq,
         ack_floor_stream_seq: consumer.ack_floor.stream_seq,
         ack_floor_consumer_seq: consumer.ack_floor.consumer_seq,
-        ...figuresOf(consumer, 'num_ack_pending', 'num_redelivered', 'num_waiting', 'num_pending'),
-        ...figuresOf(stream.state, 'first_seq', 'last_seq'),
+        ...readFigures(
+          consumer,
+          'num_ack_pending',
+          'num_redelivered',
+          'num_waiting',
+          'num_pending',
+        ),
+        ...readFigures(stream.state, 'first_seq', 'last_seq'),
       },
     })),
   )

@@ -33,7 +33,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server with JetStream, without login on the local machine',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(urlOf(server!), choices)
+      const {accounts, contexts} = await users(formatUrl(server!), choices)
       const open = isLocal(server!.host) ? 'no_auth_user: app\n' : ''
       return {[`${server!.name}.conf`]: basics(server!) + accounts + open, ...contexts}
     },
@@ -42,7 +42,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'Three servers that form a cluster with JetStream',
     servers: ['-1', '-2', '-3'],
     async create(servers, choices) {
-      const {accounts, contexts} = await users(servers.map(urlOf).join(','), choices)
+      const {accounts, contexts} = await users(servers.map(formatUrl).join(','), choices)
       const login = {user: 'route', password: generatePassword()}
       const routes = servers.map(
         ({host, port}) => `"nats://${login.user}:${login.password}@${host}:${port + 2000}"`,
@@ -67,7 +67,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'A hub and a leaf node, each with its own JetStream domain',
     servers: ['-hub', '-leaf'],
     async create([hub, leaf], choices) {
-      const {accounts, contexts, context} = await users(urlOf(leaf!), choices)
+      const {accounts, contexts, context} = await users(formatUrl(leaf!), choices)
       const password = generatePassword()
       const port = hub!.port + 3200
       const listener = `leafnodes {
@@ -84,7 +84,7 @@ export const templates: Record<TemplateName, Template> = {
       return {
         [`${hub!.name}.conf`]: `${basics(hub!, 'hub')}${listener}\n${accounts}`,
         [`${leaf!.name}.conf`]: `${basics(leaf!, 'leaf')}${remote}\n${accounts}`,
-        'hub.json': context('app', urlOf(hub!)),
+        'hub.json': context('app', formatUrl(hub!)),
         ...contexts,
       }
     },
@@ -98,7 +98,7 @@ export const templates: Record<TemplateName, Template> = {
       const context = (user: string) =>
         contextToText({
           ...emptyContext,
-          url: urlOf(server!),
+          url: formatUrl(server!),
           creds: resolve(folder, `${user}.creds`),
         })
 
@@ -115,7 +115,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server with JetStream and TLS, for an existing certificate',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(urlOf(server!).replace('nats:', 'tls:'), choices)
+      const {accounts, contexts} = await users(formatUrl(server!).replace('nats:', 'tls:'), choices)
       const tls = `tls {
   cert_file: ${JSON.stringify(resolve(choices.cert!))}
   key_file: ${JSON.stringify(resolve(choices.key!))}
@@ -126,7 +126,7 @@ export const templates: Record<TemplateName, Template> = {
   },
 }
 
-const urlOf = ({host, port}: TemplateServer) => `nats://${host}:${port}`
+const formatUrl = ({host, port}: TemplateServer) => `nats://${host}:${port}`
 
 const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
 

@@ -90,7 +90,7 @@ export function createTopReader(
       last = {
         time,
         server,
-        rates: last && ratesOf(server, last, time),
+        rates: last && computeRates(server, last, time),
         total: list.total,
         connections,
       }
@@ -115,7 +115,7 @@ async function findServer(servers: Servers, wanted: string): Promise<ServerInfo>
   )
 }
 
-function ratesOf(server: typeof SERVER, last: TopReading, time: string): TopReading['rates'] {
+function computeRates(server: typeof SERVER, last: TopReading, time: string): TopReading['rates'] {
   const elapsed = Date.parse(time) - Date.parse(last.time)
   const names = Object.keys(COUNTERS) as (keyof typeof COUNTERS)[]
   const rates = names.map((name) => [name, perSecond(server[name], last.server[name], elapsed)])
@@ -197,7 +197,7 @@ export function renderTop(
   const traffic = (msgs: Integer, bytes: Integer, rate?: {msgs: number; bytes: number}) =>
     `Msgs: ${count(msgs)}  Bytes: ${size(bytes)}  ` +
     `Msgs/Sec: ${rate?.msgs.toFixed(1) ?? '-'}  Bytes/Sec: ${rate ? size(Math.round(rate.bytes)) : '-'}`
-  const rows = rowsOf(connections, view, count, size)
+  const rows = toRows(connections, view, count, size)
   const options = {
     shorten: [SUBSCRIPTIONS, 2, 0],
     drop: DROPPED_FIRST.map((title) => HEAD.indexOf(title)),
@@ -211,7 +211,7 @@ Server: ${server.server_name}
   Out:  ${traffic(server.out_msgs, server.out_bytes, rates && {msgs: rates.out_msgs, bytes: rates.out_bytes})}
 
 Connections Polled: ${connections.length}${total > connections.length ? ` of ${number(total)}` : ''}, by ${view.sort}
-${renderTable('', headOf(view), rows, {...options, plain: true})}`
+${renderTable('', getColumns(view), rows, {...options, plain: true})}`
 }
 
 /** The connections only, with exact numbers. */
@@ -219,13 +219,13 @@ export const renderDelimited = (
   {connections}: TopReading,
   view: TopView,
   delimiter: string,
-): string => renderCsv(headOf(view), rowsOf(connections, view, String, String), delimiter)
+): string => renderCsv(getColumns(view), toRows(connections, view, String, String), delimiter)
 
-const headOf = ({subs}: TopView) => (subs ? [...HEAD, 'SUBSCRIPTIONS'] : HEAD)
+const getColumns = ({subs}: TopView) => (subs ? [...HEAD, 'SUBSCRIPTIONS'] : HEAD)
 
 type Format = (value: Integer) => string
 
-const rowsOf = (
+const toRows = (
   connections: Connection[],
   {subs, host}: TopView,
   count: Format,

@@ -67,19 +67,22 @@ function renderAlike(instances: Known[]): Text {
         ['Service', `${info.name} (${isOne ? info.id : counted(instances.length, 'instance')})`],
         ['Description', info.description || undefined],
         ['Version', info.version || undefined],
-        ['Metadata', linesOf(info.metadata)],
+        ['Metadata', formatMembers(info.metadata)],
       ],
     },
     {
       title: 'Endpoints',
       rows: info.endpoints.flatMap((endpoint, i) => [
         ...(i > 0 ? [null] : []),
-        ...setupOf(endpoint),
+        ...toEndpointRows(endpoint),
       ]),
     },
   ]
   if (isOne) {
-    return renderRecord('Service Information', [...sections, ...(stats ? statisticsOf(stats) : [])])
+    return renderRecord('Service Information', [
+      ...sections,
+      ...(stats ? toStatisticsSections(stats) : []),
+    ])
   }
 
   const statistics = instances.flatMap((instance) => instance.stats ?? [])
@@ -89,14 +92,19 @@ function renderAlike(instances: Known[]): Text {
   )
 }
 
-const setupOf = ({name, subject, queue_group, metadata}: Info['endpoints'][number]): Row[] => [
+const toEndpointRows = ({
+  name,
+  subject,
+  queue_group,
+  metadata,
+}: Info['endpoints'][number]): Row[] => [
   ['Name', name],
   ['Subject', subject],
   ['Queue Group', queue_group || 'none'],
-  ['Metadata', linesOf(metadata)],
+  ['Metadata', formatMembers(metadata)],
 ]
 
-const statisticsOf = ({started, endpoints}: Stats): Section[] => [
+const toStatisticsSections = ({started, endpoints}: Stats): Section[] => [
   {title: `Statistics for ${counted(endpoints.length, 'Endpoint')}`, rows: []},
   ...withLabels(endpoints).map((endpoint) => ({
     title: `${endpoint.label} Endpoint Statistics`,
@@ -119,11 +127,11 @@ const statisticsOf = ({started, endpoints}: Stats): Section[] => [
 ]
 
 function dataLines(data: unknown) {
-  if (isObject(data)) return linesOf(data)
+  if (isObject(data)) return formatMembers(data)
   return data ? toJson(data) : undefined
 }
 
-function linesOf(members: {[name: string]: unknown}): string[] | undefined {
+function formatMembers(members: {[name: string]: unknown}): string[] | undefined {
   const lines = Object.entries(members).map(
     ([name, value]) => `${name}: ${typeof value === 'string' ? value : toJson(value)}`,
   )

@@ -50,7 +50,7 @@ export async function findStreams(
   warn: (text: string) => void,
   isWanted = (_name: string) => true,
 ) {
-  const criteria = criteriaOf(options, Date.now())
+  const criteria = buildCriteria(options, Date.now())
   const condition =
     options.expression === undefined ? undefined : compileCondition(options.expression)
   if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
@@ -79,7 +79,7 @@ function compileCondition(source: string): Condition {
 
 const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
 
-function criteriaOf(options: FindStreamOptions, now: number): Criteria<StreamInfo> {
+function buildCriteria(options: FindStreamOptions, now: number): Criteria<StreamInfo> {
   const {idle, created, leader, 'api-level': level} = options
   const criteria = new Criteria<StreamInfo>(options.invert)
   const server = readPattern('--server-name', options['server-name'])

@@ -85,9 +85,9 @@ export function encodeDump({subject, reply = '', headers, data}: Message): strin
 
 /** Whether the file has the same message, perhaps with the reply subject of another consumer. */
 function holdsSame(file: string, record: string): boolean {
-  const messageOf = (text: string) => ({...JSON.parse(text), Reply: ''})
+  const parseMessage = (text: string) => ({...JSON.parse(text), Reply: ''})
   try {
-    return isDeepStrictEqual(messageOf(readFileSync(file, 'utf8')), messageOf(record))
+    return isDeepStrictEqual(parseMessage(readFileSync(file, 'utf8')), parseMessage(record))
   } catch {
     return false
   }

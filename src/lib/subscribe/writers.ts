@@ -155,7 +155,7 @@ export class TextWriter extends StreamWriter {
     const {message, number, isReply, place} = received
     const {subject, reply} = message
     const event = place
-      ? `Received ${placeOf(message, place)}`
+      ? `Received ${formatOrigin(message, place)}`
       : `${isReply ? 'Matched reply on' : 'Received on'} "${subject}"${reply ? ` with reply "${reply}"` : ''}`
     this.output.write(
       renderMessage(`[#${number}]${this.stamp(received)} ${event}`, message, this.parts),
@@ -168,7 +168,7 @@ export class TextWriter extends StreamWriter {
   }
 }
 
-function placeOf({subject}: Message, place: MessageOrigin & Delivered): string {
+function formatOrigin({subject}: Message, place: MessageOrigin & Delivered): string {
   const {stream, direct, sequence, deliveries = 1, pending} = place
   const time = dateTime(new Date(place.time))
   if (direct) {

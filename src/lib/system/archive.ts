@@ -93,7 +93,7 @@ export class Archive implements Servers {
     if (!clusters) return
     const name = fromFolder(server)
     const {response = entry} = this.members.get(name) ?? {}
-    this.members.set(name, {name, cluster: clusterOf(cluster), response})
+    this.members.set(name, {name, cluster: toClusterName(cluster), response})
   }
 
   /**
@@ -228,7 +228,7 @@ export class Archive implements Servers {
     for (const entry of this.entries) {
       const [, folder = '', name = '', profile, level = 0] = PROFILE.exec(entry.fileName) ?? []
       if (profile === undefined || profile !== wanted || Number(level) !== debug) continue
-      const server = {name: fromFolder(name), cluster: clusterOf(folder)}
+      const server = {name: fromFolder(name), cluster: toClusterName(folder)}
       yield toJson({server, data: {profile: (await this.bytes(entry)).toString('base64')}})
     }
   }
@@ -248,4 +248,4 @@ export class Archive implements Servers {
   }
 }
 
-const clusterOf = (folder: string) => (folder === UNCLUSTERED ? '' : fromFolder(folder))
+const toClusterName = (folder: string) => (folder === UNCLUSTERED ? '' : fromFolder(folder))

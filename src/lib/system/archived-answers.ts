@@ -66,11 +66,11 @@ function ofAccount(data: Json, account: string): Json | undefined {
   return own.length > 0 ? {...data, account_details: own} : undefined
 }
 
-const connectionsOf = (data: Json) => conform(data.connections, [{}]) as Json[]
+const readConnections = (data: Json) => conform(data.connections, [{}]) as Json[]
 
 const withAccount = (data: Json, account: string): Json => ({
   ...data,
-  connections: connectionsOf(data).map((connection) => ({account, ...connection})),
+  connections: readConnections(data).map((connection) => ({account, ...connection})),
 })
 
 /** Changes the data of a response; a response without data is kept. */
@@ -101,7 +101,7 @@ export async function* archivedConnections(
     const known = servers.get(key) ?? {server, data, connections: new Map()}
     servers.set(key, known)
 
-    for (const connection of connectionsOf(data)) {
+    for (const connection of readConnections(data)) {
       const cid = conform(connection.cid, 0 as Integer)
       known.connections.set(cid, {
         ...known.connections.get(cid),
@@ -116,7 +116,7 @@ export async function* archivedConnections(
     const answer = readAnswer(text)
     if (isFault(answer)) yield text
     else add(answer)
-    isComplete &&= isFault(answer) || connectionsOf(answer.data).every(({account}) => account)
+    isComplete &&= isFault(answer) || readConnections(answer.data).every(({account}) => account)
   }
 
   if (!isComplete || servers.size === 0) {
@@ -162,23 +162,23 @@ export async function askStatistics(
   {select, expect}: Pick<Question, 'select' | 'expect'>,
   read: (answer: Answer) => void,
 ): Promise<RequestOutcome> {
-  const routes = await dataOf(archive, 'ROUTEZ')
-  const gateways = await dataOf(archive, 'GATEWAYZ')
+  const routes = await collectData(archive, 'ROUTEZ')
+  const gateways = await collectData(archive, 'GATEWAYZ')
   return archive.ask({kind: 'VARZ', select, expect}, (answer) => {
     const {id} = answer.server
     const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pick(answer.data, VARIABLES)
     const data = {
       ...variables,
       ...traffic({in_msgs, in_bytes, out_msgs, out_bytes}),
-      routes: routesOf(routes.get(id)),
-      gateways: gatewaysOf(gateways.get(id)),
+      routes: readRoutes(routes.get(id)),
+      gateways: readGateways(gateways.get(id)),
     }
     read({...answer, data})
   })
 }
 
 /** The responses by server id; empty if the archive has none of this kind. */
-async function dataOf(archive: Servers, kind: EndpointKind): Promise<Map<string, Json>> {
+async function collectData(archive: Servers, kind: EndpointKind): Promise<Map<string, Json>> {
   const data = new Map<string, Json>()
   await archive
     .ask({kind}, (answer) => data.set(answer.server.id, answer.data))
@@ -188,7 +188,7 @@ async function dataOf(archive: Servers, kind: EndpointKind): Promise<Map<string,
   return data
 }
 
-const routesOf = (data: unknown) =>
+const readRoutes = (data: unknown) =>
   conform(data, {routes: [ROUTE]}).routes.map((route) => ({
     rid: route.rid,
     name: route.remote_name,
@@ -196,7 +196,7 @@ const routesOf = (data: unknown) =>
     pending: route.pending_size,
   }))
 
-function gatewaysOf(data: unknown) {
+function readGateways(data: unknown) {
   const {outbound_gateways, inbound_gateways} = conform(data, {
     outbound_gateways: {},
     inbound_gateways: {},

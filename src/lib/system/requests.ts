@@ -39,7 +39,7 @@ export async function* askServer(
     try {
       answer = await ask(kind, offset === 0 ? options : {...options, offset})
     } catch (error) {
-      const problem = problemOf(error as Error)
+      const problem = describeFailure(error as Error)
       // An old server has no responder for a new endpoint, but does answer VARZ.
       const isOld = problem === STOPPED && (await ask('VARZ', {}).then(Boolean, () => false))
       if (!isOld) yield {server: name, problem}
@@ -56,7 +56,7 @@ export async function* askServer(
   }
 }
 
-function problemOf(error: Error): string {
+function describeFailure(error: Error): string {
   if ((error.cause as Error | undefined)?.name === 'NoResponders') return STOPPED
   return error.name === 'TimeoutError' ? NO_ANSWER : describeError(error).message
 }

@@ -183,7 +183,7 @@ function readHop(text: string): Hop | undefined {
     hop: request.header['Nats-Trace-Hop'][0] ?? '',
     server: {name, id, cluster, version: ver},
     time: ts || server.time,
-    from: {...connectionOf(connection), account: acc, subject: subj},
+    from: {...toConnection(connection), account: acc, subject: subj},
     error: error || undefined,
     steps: events.flatMap((event) => readStep(event, acc) ?? []),
   }
@@ -202,10 +202,10 @@ function readStep(event: typeof EVENT, own: string): Step | undefined {
   if (type !== 'eg') return undefined
 
   const details = {subject: sub || undefined, queue: queue || undefined, hop: hop || undefined}
-  return {type: 'egress', ...common, ...connectionOf(event), account: account || own, ...details}
+  return {type: 'egress', ...common, ...toConnection(event), account: account || own, ...details}
 }
 
-const connectionOf = ({
+const toConnection = ({
   kind,
   cid,
   name,
@@ -283,7 +283,7 @@ function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): st
   const {server, from, error, steps} = hop
   const stamp = (time: string) => (timestamps ? `[${duration(between(hops[0]!.time, time))}] ` : '')
   const where = server.cluster === cluster ? '' : ` cluster:${quote(server.cluster)}`
-  const head = `${stamp(hop.time)}${nameOf(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
+  const head = `${stamp(hop.time)}${formatConnection(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
   const goesOn = steps.some(
     (step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop),
   )
@@ -317,7 +317,9 @@ function renderStep(step: Step, hop: Hop): string[] {
   if (step.type === 'egress') {
     const queue = step.queue ? ` queue:${quote(step.queue)}` : ''
     const subject = step.subject ? ` subject:${quote(step.subject)}` : ''
-    return [`${error ? FAILED : KINDS[step.kind][2]} ${nameOf(step)}${subject}${queue}${end}`]
+    return [
+      `${error ? FAILED : KINDS[step.kind][2]} ${formatConnection(step)}${subject}${queue}${end}`,
+    ]
   }
 
   if (step.type === 'jetstream') {
@@ -339,7 +341,7 @@ function renderStep(step: Step, hop: Hop): string[] {
   return [line, `${FAILED} Not traced in account ${account}: ${why}`]
 }
 
-function nameOf({kind, name, id}: Connection): string {
+function formatConnection({kind, name, id}: Connection): string {
   const [title, label] = KINDS[kind]
   return `${title}${name ? ` ${quote(name)}` : ''} ${label}:${id}`
 }

@@ -12,7 +12,7 @@ const STATISTICS = {
 }
 
 /** The usage of one server. */
-function rowsOf({server, data}: Answer) {
+function toRows({server, data}: Answer) {
   const [{sent, received, ...own} = conform({}, STATISTICS)] = conform(data.account_statz, [
     STATISTICS,
   ])
@@ -33,7 +33,7 @@ function rowsOf({server, data}: Answer) {
   }
   return [row]
 }
-type Row = ReturnType<typeof rowsOf>[number]
+type Row = ReturnType<typeof toRows>[number]
 
 /** The host, as in the Go client, unless the server listens on all addresses. */
 const shownServer = (name: string, {host}: Partial<Row>) =>
@@ -71,7 +71,7 @@ export default class AccountReportStatistics extends ReportCommand {
       kind: 'STATZ',
       title: 'Server Statistics',
       columns: COLUMNS,
-      rowsOf,
+      rowsOf: toRows,
       order: {...flags, by: 'server', ties: ['cluster']},
       totals: (servers) => ({
         server: number(servers.length),

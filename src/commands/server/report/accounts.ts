@@ -92,7 +92,7 @@ type Options = {
 
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
   const accounts = new Map<string, Row & Partial<Details>>()
-  const rowOf = (account: string, name_tag = '') => {
+  const ensureRow = (account: string, name_tag = '') => {
     const none = {account, name_tag, connections: 0, ...integers('subs', ...SUMS)}
     const row = accounts.get(account) ?? {
       ...none,
@@ -105,7 +105,7 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
   await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: Answer) => {
     for (const given of conform(data.connections, [{}]) as Json[]) {
       const connection = conform(given, CONNECTION)
-      const row = rowOf(connection.account, connection.name_tag)
+      const row = ensureRow(connection.account, connection.name_tag)
       row.connections++
       row.subs = plus(row.subs, connection.subscriptions)
       for (const field of SUMS) row[field] = plus(row[field], connection[field])
@@ -116,7 +116,7 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
 
   if (all) {
     await ask('ACCOUNTZ', {}, ({data}) => {
-      for (const account of conform(data.accounts, [''])) rowOf(account)
+      for (const account of conform(data.accounts, [''])) ensureRow(account)
     })
   }
 

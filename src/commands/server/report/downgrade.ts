@@ -27,7 +27,7 @@ const COLUMNS: Columns<Asset> = {
   level: 'API Level',
 }
 
-function assetsOf({data}: Answer): Asset[] {
+function readAssets({data}: Answer): Asset[] {
   const level = ({metadata}: typeof CONFIG) => Number(metadata['_nats.req.level']) || 0
   return conform(data.account_details, [ACCOUNT]).flatMap(
     ({name: account, stream_detail: streams}) =>
@@ -84,7 +84,7 @@ export default class ServerReportDowngrade extends ReportCommand {
       const assets = new Map<string, Asset>()
       await ask('JSZ', {accounts: true, streams: true, consumer: true, config: true}, (answer) => {
         // Each replica reports the same assets.
-        for (const asset of assetsOf(answer)) {
+        for (const asset of readAssets(answer)) {
           if (flags.all || asset.level > args.api) {
             assets.set(JSON.stringify([asset.account, asset.stream, asset.consumer]), asset)
           }

@@ -34,7 +34,7 @@ type Row = {server: string; name: string; port: number; kind: string; connection
 }
 
 /** The gateways of a server, or a row for the table. */
-function rowsOf({server, data}: Answer): Row[] {
+function toRows({server, data}: Answer): Row[] {
   const {name, port} = conform(data, {name: '', port: 0})
   const row = (kind: string, cluster: string, {connection, accounts}: typeof GATEWAY) => ({
     server: server.name,
@@ -93,7 +93,7 @@ export default class ServerReportGateways extends ReportCommand {
       kind: 'GATEWAYZ',
       title: 'Super Cluster Report',
       columns: COLUMNS,
-      rowsOf,
+      rowsOf: toRows,
       options: {accounts: true, name: flags['filter-name']},
       order: {...flags, by: SORTS[flags.sort], ties: ['server', 'kind', 'connection']},
       totals: (gateways) => ({

@@ -21,7 +21,7 @@ const LEAF = {
   is_spoke: false,
 }
 
-const rowsOf = ({server, data}: Answer) =>
+const toRows = ({server, data}: Answer) =>
   conform(data.leafs, [{}]).map((leaf) => {
     const {ip, port, rtt, is_spoke: spoke, ...others} = pick(leaf, LEAF)
     return {
@@ -32,7 +32,7 @@ const rowsOf = ({server, data}: Answer) =>
       spoke,
     }
   })
-type Row = ReturnType<typeof rowsOf>[number]
+type Row = ReturnType<typeof toRows>[number]
 
 const COLUMNS: Columns<Row> = {
   server: 'Server',
@@ -77,7 +77,7 @@ export default class ServerReportLeafnodes extends ReportCommand {
       kind: 'LEAFZ',
       title: 'Leafnode Report',
       columns: COLUMNS,
-      rowsOf,
+      rowsOf: toRows,
       options: {account: flags.account},
       order: {...flags, by: SORTS[flags.sort], ties: ['server', 'name', 'account', 'address']},
       shorten: ['name', 'account'],

@@ -26,7 +26,7 @@ const ROUTE = {
  * A server has several routes to each other server in its cluster. Accounts may have a separate
  * one.
  */
-const rowsOf = ({server, data}: Answer) =>
+const toRows = ({server, data}: Answer) =>
   conform(data.routes, [{}]).map((route) => {
     const {rid, remote_name, remote_id, ip, port, start, rtt, ...others} = pick(route, ROUTE)
     return {
@@ -40,7 +40,7 @@ const rowsOf = ({server, data}: Answer) =>
       ...others,
     }
   })
-type Row = ReturnType<typeof rowsOf>[number]
+type Row = ReturnType<typeof toRows>[number]
 
 const COLUMNS: Columns<Row> = {
   server: 'Server',
@@ -80,7 +80,7 @@ export default class ServerReportRoutes extends ReportCommand {
       kind: 'ROUTEZ',
       title: 'Cluster Report',
       columns: COLUMNS,
-      rowsOf,
+      rowsOf: toRows,
       order: {...flags, by: SORTS[flags.sort], ties: ['server', 'name', 'account', 'id']},
       totals: (routes) => ({
         server: distinct(routes.map(({server}) => server)),

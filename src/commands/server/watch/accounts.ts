@@ -34,7 +34,7 @@ const read = ({data}: Answer) => {
 }
 
 /** The activity of an account on all servers. */
-function rowOf(id: string, samples: Sample<Map<string, Account>>[]) {
+function toRow(id: string, samples: Sample<Map<string, Account>>[]) {
   const own = samples.flatMap(({now, before, elapsed}) => {
     const account = now.get(id)
     return account ? [{now: account, before: before?.get(id), elapsed}] : []
@@ -64,7 +64,7 @@ function rowOf(id: string, samples: Sample<Map<string, Account>>[]) {
   }
 }
 
-type Row = ReturnType<typeof rowOf>
+type Row = ReturnType<typeof toRow>
 type Round = {time: string; accounts: Row[]; missing: Fault[]}
 
 const ORDERS: WatchOrders<Row> = {
@@ -110,7 +110,7 @@ export default class ServerWatchAccounts extends WatchCommand<Round> {
     const next = async (): Promise<Round> => {
       const {samples, missing} = await poller.next()
       const ids = new Set(samples.flatMap(({now}) => [...now.keys()]))
-      const accounts = [...ids].map((id) => rowOf(id, samples))
+      const accounts = [...ids].map((id) => toRow(id, samples))
       return {
         time: new Date().toISOString(),
         accounts: largestFirst(accounts, ORDERS, flags),

@@ -28,13 +28,13 @@ const read = ({data}: Answer) => {
   return {...pick(data, FIGURES), routes: routes.length, gateways: gateways.length}
 }
 
-const rowOf = ({server, now, before, elapsed}: Sample<ReturnType<typeof read>>) => ({
+const toRow = ({server, now, before, elapsed}: Sample<ReturnType<typeof read>>) => ({
   name: server,
   ...now,
   sent_per_second: trafficRate(now.sent, before?.sent, elapsed),
   received_per_second: trafficRate(now.received, before?.received, elapsed),
 })
-type Row = ReturnType<typeof rowOf>
+type Row = ReturnType<typeof toRow>
 type Round = {
   time: string
   servers: Row[]
@@ -90,7 +90,7 @@ export default class ServerWatchServers extends WatchCommand<Round> {
 
     const next = async (): Promise<Round> => {
       const {samples, missing} = await poller.next()
-      const all = samples.map(rowOf)
+      const all = samples.map(toRow)
       const totals = {
         ...sum(all, ['connections', 'subscriptions', 'slow_consumers', 'mem']),
         sent: totalTraffic(all.map((row) => row.sent)),

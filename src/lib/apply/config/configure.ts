@@ -123,14 +123,14 @@ export function bucketFields(stream: string, config: Json, fault: (problem: stri
   }
 
   const isBucket = ({name}: Origin) => !name.startsWith(KV.prefix)
-  const keysOf = (bucket: string) => `$KV.${bucket}.>`
+  const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
   const named = (origin: Origin) =>
     isBucket(origin) ? {...origin, name: KV.prefix + origin.name} : origin
 
   const transforms = (source: Origin) =>
     isBucket(source) && {
       subject_transforms: [
-        {src: keysOf(source.name), dest: keysOf(stream.slice(KV.prefix.length))},
+        {src: toKeysSubject(source.name), dest: toKeysSubject(stream.slice(KV.prefix.length))},
       ],
     }
 

@@ -30,7 +30,7 @@ export const camelCase = (name: string) =>
   name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
 
 /** If a field has several names, `export` writes the last one. */
-const namesOf = (fields: Fields) => {
+const mapFieldNames = (fields: Fields) => {
   const names = Object.fromEntries(
     Object.keys(fields).map((name) => [RENAMED[name] ?? camelCase(name), name]),
   )
@@ -49,20 +49,20 @@ const namesOf = (fields: Fields) => {
   return fields.headers_only ? {...names, destination: 'dest'} : {destination: 'dest', ...names}
 }
 
-const dialect = createDialect(namesOf)
+const dialect = createDialect(mapFieldNames)
 
 /** The names of the fields of buckets. */
 const bucketDialect = createDialect((fields) =>
   fields === STREAM_FIELDS
     ? {
-        ...namesOf(fields),
+        ...mapFieldNames(fields),
         bucket: 'name',
         history: 'max_msgs_per_subject',
         ttl: 'max_age',
         maxValueSize: 'max_msg_size',
         limitMarkerTtl: 'subject_delete_marker_ttl',
       }
-    : namesOf(fields),
+    : mapFieldNames(fields),
 )
 
 export const PROTECTION = ['preventUpdate', 'preventDelete'] as const

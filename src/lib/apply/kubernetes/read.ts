@@ -39,13 +39,13 @@ export function readResource(
   entries: Map<string, YamlEntry>,
 ): Resolved[] {
   const {document, notice} = source
-  const textOf = (key: string) => {
+  const readEntryText = (key: string) => {
     const entry = entries.get(key)
     return entry && document.text(entry, key)
   }
 
-  const version = textOf('apiVersion')
-  const kind = textOf('kind')
+  const version = readEntryText('apiVersion')
+  const kind = readEntryText('kind')
   const items = entries.get('items')
   if (kind?.endsWith('List') && items) {
     return document

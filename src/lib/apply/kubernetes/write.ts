@@ -142,7 +142,7 @@ function describe(
   const lost: string[] = []
   const spec = {
     ...identity,
-    ...specOf(fields, resource.fields, resource, lost),
+    ...buildSpec(fields, resource.fields, resource, lost),
   }
   return {asset, config, manifest: {apiVersion: VERSION, kind, metadata: {name}, spec}, lost}
 }
@@ -170,7 +170,13 @@ function alwaysWritten(kind: ResourceKind, config: Json): Json {
  *
  * @param lost receives the paths of fields that it does not have
  */
-function specOf(config: Json, fields: Fields, resource: Resource, lost: string[], path = ''): Json {
+function buildSpec(
+  config: Json,
+  fields: Fields,
+  resource: Resource,
+  lost: string[],
+  path = '',
+): Json {
   const {dialect, has, convert} = resource
   const names = new Map([...dialect(fields)].map(([written, field]) => [field, written]))
   const spec: Json = {}
@@ -188,7 +194,7 @@ function specOf(config: Json, fields: Fields, resource: Resource, lost: string[]
     const written = names.get(name)
     const kind = fields[name]?.kind ?? 'text'
     const inner = (object: Json, of: Fields) =>
-      specOf(object, of, resource, lost, `${path}${name}.`)
+      buildSpec(object, of, resource, lost, `${path}${name}.`)
     const converted = convert[name]
       ? convert[name](value as never)
       : convertValue(value, kind, inner)

@@ -57,13 +57,13 @@ export async function recreateStream(
     }
   }
 
-  const pairs = await consumersOf(api, name, changes)
+  const pairs = await collectConsumers(api, name, changes)
   await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
   const canContinue = (await isServerAtLeast(api, '2.10.0')) && !change.fixed.includes('first_seq')
   const {state} = (await checkUnchanged(api, change, change))!
 
   // What others changed during the rehearsal would be lost.
-  if (!isDeepStrictEqual(await consumersOf(api, name, changes), pairs)) {
+  if (!isDeepStrictEqual(await collectConsumers(api, name, changes), pairs)) {
     throw conflict('not deleted, because its consumers were changed meanwhile')
   }
 
@@ -100,7 +100,7 @@ export async function recreateStream(
  * @throws CliError if not all consumers are known, or (8) if one was changed since the changes were
  *   planned
  */
-async function consumersOf(
+async function collectConsumers(
   api: JetStreamApi,
   stream: string,
   changes: ConsumerChange[],
@@ -202,7 +202,7 @@ export async function recreateConsumer(
 
   // Rehearse with all consumers: their number is limited, and those of a work queue must not select
   // the same messages.
-  const all = await consumersOf(api, stream.name, [change])
+  const all = await collectConsumers(api, stream.name, [change])
   await accepted(rehearse(api, stream, stream, defined(all.map((pair) => pair.after))))
   await checkUnchanged(api, change, change)
   await remove(api, () => deleteConsumer(api, stream.name, consumer, announcement))

@@ -61,7 +61,7 @@ function findMoves(streams: StreamChange[]): void {
     const owners = releasing(change)
     if (owners.length === 0) continue
     change.previousOwners = owners.map(({stream}) => stream).sort()
-    const cycle = cycleOf(change, releasing)
+    const cycle = findCycle(change, releasing)
     if (cycle) change.problem ??= exchangeProblem(change, cycle)
   }
 }
@@ -70,7 +70,7 @@ function findMoves(streams: StreamChange[]): void {
  * The cycle of changes in which each needs a subject of the next; undefined if the change is in no
  * cycle.
  */
-function cycleOf(
+function findCycle(
   change: StreamChange,
   releasing: (change: StreamChange) => StreamChange[],
 ): StreamChange[] | undefined {

@@ -60,7 +60,7 @@ export async function planKeys(
         fixed: [],
         ...NO_LOSS,
         forbidden: info && preventUpdate ? 'prevent_update' : undefined,
-        problem: problemOf(api, config, {data, revision}),
+        problem: findKeyProblem(api, config, {data, revision}),
       })
     }
   }
@@ -94,7 +94,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
 }
 
 /** Why the server would refuse a value. */
-function problemOf(
+function findKeyProblem(
   {connection}: JetStreamApi,
   {mirror, max_msg_size: bucketLimit = -1}: StreamConfig,
   {data, revision = 0}: KeyChange['value'],

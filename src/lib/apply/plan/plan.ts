@@ -69,7 +69,7 @@ export async function planChanges(
   const limited = await withRequiredLimits(api, wanted, streams)
   const changes = await findLeftovers(api, wanted)
   await forEachConcurrently(
-    assetsOf(limited, streams),
+    listAssets(limited, streams),
     REQUESTS,
     async ({asset, config, own, parent}) => {
       const {stream, consumer} = asset
@@ -91,7 +91,7 @@ export async function planChanges(
 }
 
 /** @throws CliError (3) for consumers of a stream that neither exists nor is in the files */
-function assetsOf(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
+function listAssets(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
   return [...wanted].flatMap(([stream, {config, consumers, ...own}]) => {
     if (!config && !streams.has(stream)) {
       throw new CliError(

@@ -9,11 +9,11 @@ import type {Change, ConsumerChange, StreamChange} from './change.ts'
 /** The metadata key that marks streams and consumers of a set that `--prune` must not delete. */
 export const PREVENT_DELETE = 'nats-cli-prevent-delete'
 
-const metadataOf = (config: Json | undefined): Json =>
+const getMetadata = (config: Json | undefined): Json =>
   isObject(config?.metadata) ? config.metadata : {}
 
 export const isMarked = (config: Json | undefined): boolean =>
-  metadataOf(config)[PREVENT_DELETE] === 'true'
+  getMetadata(config)[PREVENT_DELETE] === 'true'
 
 /**
  * Adds the set and the protection from deletion to the metadata. Streams and consumers without a
@@ -27,12 +27,12 @@ export function withMarks(
   set: string | undefined,
   own: Protection,
 ): Json {
-  const owner = before ? metadataOf(before)[SET] : set
+  const owner = before ? getMetadata(before)[SET] : set
   if (owner === undefined) return after
 
   const isKept = before && (own.preventUpdate || own.preventDelete === undefined)
   const isProtected = isKept ? isMarked(before) : own.preventDelete
-  const {[PREVENT_DELETE]: _, ...metadata} = metadataOf(after)
+  const {[PREVENT_DELETE]: _, ...metadata} = getMetadata(after)
   return {
     ...after,
     metadata: {

@@ -67,7 +67,9 @@ export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
   checkContext(source, entries.get('context'))
   return Object.entries(SECTIONS).flatMap(([key, section]) => {
     const items = entries.get(key)
-    return items ? itemsOf(source, items).flatMap((item) => readStream(source, item, section)) : []
+    return items
+      ? readItems(source, items).flatMap((item) => readStream(source, item, section))
+      : []
   })
 }
 
@@ -104,7 +106,7 @@ function checkTopLevel(
 }
 
 /** The items of a list of streams or consumers. Adds an error for those that are not mappings. */
-function itemsOf({document}: FileReading, list: YamlEntry): YamlValue[] {
+function readItems({document}: FileReading, list: YamlEntry): YamlValue[] {
   if (document.isNull(list)) return []
   const example = `begin each item of ${list.key} with "- name: NAME"`
   if (!document.isList(list)) document.fault(list.at, example)
@@ -203,7 +205,7 @@ function readStream(
   const consumers = entries.get('consumers')
   if (!consumers) return [found]
 
-  const inner = itemsOf(source, consumers).map((entry): Resolved => {
+  const inner = readItems(source, consumers).map((entry): Resolved => {
     const read = readFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
     const protection = readProtection(own, document.entries(entry, 'a consumer'), PROTECTION)
     return {

@@ -30,7 +30,7 @@ const PLACES = {
 /** Reads how the controller would connect for a resource. */
 export function readTarget(source: FileSource, entries: Map<string, YamlEntry>): FileTarget {
   const {document} = source
-  const textOf = (name: string): string => {
+  const readEntryText = (name: string): string => {
     const entry = entries.get(name)
     if (!entry || document.isNull(entry)) return ''
     if (document.isMapping(entry)) return name
@@ -39,7 +39,7 @@ export function readTarget(source: FileSource, entries: Map<string, YamlEntry>):
     return items.sort().join(',')
   }
 
-  const texts = CONNECTION.map((name) => [name, textOf(name)])
+  const texts = CONNECTION.map((name) => [name, readEntryText(name)])
   return Object.fromEntries(texts.filter(([, text]) => text !== ''))
 }
 
@@ -54,18 +54,18 @@ type Located = {target?: FileTarget; place: string}
  */
 export function selectTarget<T extends Located>(found: T[], account: string | undefined): T[] {
   const manifests = found.filter(({target}) => target)
-  const accounts = placesOf(manifests, ({account}) => account ?? '')
+  const accounts = collectPlaces(manifests, ({account}) => account ?? '')
   if (account !== undefined && !accounts.has(account)) {
     throw new UsageError(
       `--account: no manifest is for the account ${account}`,
       accounts.size > 0
-        ? `there are ${namesOf(accounts)}`
+        ? `there are ${formatPlaces(accounts)}`
         : 'only manifests for Kubernetes name an account',
     )
   }
   if (account === undefined && accounts.size > 1) {
     throw new UsageError(
-      `the manifests are for several accounts: ${namesOf(accounts)}`,
+      `the manifests are for several accounts: ${formatPlaces(accounts)}`,
       'choose one with --account NAME, and connect to it',
     )
   }
@@ -75,10 +75,10 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
   )
 
   for (const [field, plural] of Object.entries(PLACES)) {
-    const places = placesOf(chosen, (target) => target[field as keyof typeof PLACES])
+    const places = collectPlaces(chosen, (target) => target[field as keyof typeof PLACES])
     if (places.size > 1) {
       throw new UsageError(
-        `the manifests are for several ${plural}: ${namesOf(places)}`,
+        `the manifests are for several ${plural}: ${formatPlaces(places)}`,
         'pass only the files for one',
       )
     }
@@ -88,7 +88,7 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
 }
 
 /** The different values of a field, each with the place of the first. */
-function placesOf(
+function collectPlaces(
   found: Located[],
   read: (target: FileTarget) => string | undefined,
 ): Map<string, string> {
@@ -100,7 +100,7 @@ function placesOf(
   return places
 }
 
-const namesOf = (places: Map<string, string>) =>
+const formatPlaces = (places: Map<string, string>) =>
   [...places]
     .map(([name, place]) => `${name ? maskUrls(name) : 'the default one'} (${place})`)
     .join(', ')

@@ -102,7 +102,12 @@ export function readFields(
     }
 
     const field = fields[name]!
-    const read = readField(source, entry, inner ?? name, inner ? fieldsOf(field)[inner]! : field)
+    const read = readField(
+      source,
+      entry,
+      inner ?? name,
+      inner ? getNestedFields(field)[inner]! : field,
+    )
     if (read === undefined) continue
     config[name] = inner ? {...(config[name] as Json | undefined), [inner]: read} : read
   }
@@ -110,7 +115,7 @@ export function readFields(
   return config
 }
 
-const fieldsOf = ({kind}: Field): Fields =>
+const getNestedFields = ({kind}: Field): Fields =>
   typeof kind === 'object' && 'fields' in kind ? kind.fields : {}
 
 const FILTERS = ['filter_subject', 'filter_subjects']

@@ -59,7 +59,7 @@ export async function renderPlan(changes: Change[]): Promise<Span> {
   }
 
   const lines = changes.map(
-    (change) => styled`${paint[change.action](headOf(change))}${detailsOf(change)}`,
+    (change) => styled`${paint[change.action](renderHeading(change))}${renderDetails(change)}`,
   )
   return join([...lines, summarizeChanges(changes)], '\n')
 }
@@ -67,13 +67,15 @@ export async function renderPlan(changes: Change[]): Promise<Span> {
 /**
  * Renders a change as a line of text: `~ stream ORDERS: max_msgs 100 → 10; deletes 90 messages`.
  */
-export const renderChange = (change: Change): string => headOf(change) + detailsOf(change)
+export const renderChange = (change: Change): string =>
+  renderHeading(change) + renderDetails(change)
 
 /** The same without the sign: `stream ORDERS: max_msgs 100 → 10; deletes 90 messages`. */
 export const describeChange = (change: Change): string =>
-  formatAssetTitle(change) + detailsOf(change)
+  formatAssetTitle(change) + renderDetails(change)
 
-const headOf = (change: Change): string => `${SIGNS[change.action]} ${formatAssetTitle(change)}`
+const renderHeading = (change: Change): string =>
+  `${SIGNS[change.action]} ${formatAssetTitle(change)}`
 
 const KINDS = ['stream', 'bucket', 'object store', 'consumer', 'key'] as const
 const kindOfAsset = (change: Change) =>
@@ -92,7 +94,7 @@ export function summarizeChanges(changes: Change[]): string {
   return `${counted(changes.length, 'change')}: ${counts.join(', ')}`
 }
 
-function detailsOf(change: Change): string {
+function renderDetails(change: Change): string {
   const {fixed, forbidden, problem, unchecked} = change
   const previousOwners = change.kind === 'stream' && change.previousOwners
   const isLeftover =
@@ -126,10 +128,10 @@ const movedFrom = (streams: string[]): string =>
 type ConfigChange = StreamChange | ConsumerChange
 
 const listSettings = (change: ConfigChange): string[] =>
-  change.action === 'create' ? settingsOf(change) : changedSettings(change)
+  change.action === 'create' ? renderSettings(change) : changedSettings(change)
 
 /** The settings of a new stream, bucket or consumer that differ from the defaults. */
-function settingsOf(change: ConfigChange): string[] {
+function renderSettings(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
   const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]

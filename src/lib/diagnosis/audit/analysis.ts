@@ -82,7 +82,7 @@ export function analyze(
       check: describeCheck(check),
       outcome: index,
       outcome_string: outcome,
-      examples: firstOf({examples}, maxExamples),
+      examples: limitExamples({examples}, maxExamples),
     }
   })
   return {
@@ -92,7 +92,7 @@ export function analyze(
     skipped_checks: skip.filter((name) => !(name in SUITES)),
     skipped_suites: skip.filter((name) => name in SUITES),
     checks,
-    outcomes: outcomesOf(checks),
+    outcomes: countOutcomes(checks),
   }
 }
 
@@ -118,20 +118,23 @@ function run(
   ]
 }
 
-function firstOf({examples = [], more = 0}: Result['examples'], max: number): Result['examples'] {
+function limitExamples(
+  {examples = [], more = 0}: Result['examples'],
+  max: number,
+): Result['examples'] {
   const rest = more + Math.max(0, examples.length - max)
   const first = examples.slice(0, max)
   return {...(first.length > 0 ? {examples: first} : {}), ...(rest > 0 ? {more: rest} : {})}
 }
 
-function outcomesOf(checks: Result[]): Analysis['outcomes'] {
-  const countOf = (outcome: Outcome) =>
+function countOutcomes(checks: Result[]): Analysis['outcomes'] {
+  const countChecks = (outcome: Outcome) =>
     checks.filter(({outcome_string: own}) => own === outcome).length
   return {
-    FAIL: countOf('FAIL'),
-    PASS: countOf('PASS'),
-    SKIP: countOf('SKIP'),
-    WARN: countOf('WARN'),
+    FAIL: countChecks('FAIL'),
+    PASS: countChecks('PASS'),
+    SKIP: countChecks('SKIP'),
+    WARN: countChecks('WARN'),
   }
 }
 
@@ -160,14 +163,14 @@ export function parseAnalysis(text: string, file: string, maxExamples: number): 
   const analysis = conform(saved, ANALYSIS)
   const checks = analysis.checks.map((result) => ({
     ...result,
-    examples: firstOf(result.examples, maxExamples),
+    examples: limitExamples(result.examples, maxExamples),
   }))
-  return {...analysis, checks, outcomes: outcomesOf(checks)}
+  return {...analysis, checks, outcomes: countOutcomes(checks)}
 }
 
 const ORDER = ['FAIL', 'WARN', 'PASS', 'SKIP'] as const
 
-function linesOf({examples, more}: Result['examples']): string[] {
+function formatExamples({examples, more}: Result['examples']): string[] {
   return [...(examples ?? []), ...(more ? [`and ${counted(more, 'other')}`] : [])]
 }
 
@@ -180,7 +183,7 @@ export async function renderAnalysis(name: string, analysis: Analysis): Promise<
   }
 
   const results = checks.flatMap(({check, outcome_string: outcome, examples}) => {
-    const found = linesOf(examples).map((line) => ` - ${line}`)
+    const found = formatExamples(examples).map((line) => ` - ${line}`)
     return [
       styled`[${paint(outcome)}] [${check.code}] ${check.description}`,
       ...found,
@@ -241,7 +244,7 @@ export function renderMarkdown(analysis: Analysis): string {
 }
 
 function resultInMarkdown({check, outcome_string: outcome, examples}: Result): string[] {
-  const rows = linesOf(examples).map((line, i) => `|${i + 1}|${cell(line)}|`)
+  const rows = formatExamples(examples).map((line, i) => `|${i + 1}|${cell(line)}|`)
   const table = rows.length > 0 ? ['|#|Example|', '|-|-------|', ...rows, ''] : []
   return [`#### ${cell(check.name)}`, '', `Outcome: **${outcome}**`, '', ...table]
 }

@@ -68,22 +68,22 @@ export class ArchiveFile {
 
   /** Adds an answer of one type, such as `variables`. Resolves when it is written. */
   addAnswer(type: string, about: About, text: string): Promise<void> {
-    const folder = folderOf(type, about)
+    const folder = buildFolderPath(type, about)
     const count = (this.counts.get(folder) ?? 0) + 1
     this.counts.set(folder, count)
     return this.add(
       `${folder}/${String(count).padStart(4, '0')}.json`,
-      tagsOf(about, {artifact_type: type}),
+      buildTags(about, {artifact_type: type}),
       text,
     )
   }
 
   /** Adds a profile of a server, such as `goroutine_1`. */
   addProfile(profile: string, {server}: About, content: Buffer): Promise<void> {
-    const path = `profiles/${clusterOf(server)}/${toFolderName(server.name)}__${profile}.prof`
+    const path = `profiles/${toClusterFolder(server)}/${toFolderName(server.name)}__${profile}.prof`
     return this.add(
       path,
-      tagsOf({server}, {artifact_type: 'profile', profile_name: profile}),
+      buildTags({server}, {artifact_type: 'profile', profile_name: profile}),
       content,
     )
   }
@@ -128,10 +128,10 @@ export class ArchiveFile {
   }
 }
 
-const clusterOf = ({cluster}: About['server']) => toFolderName(cluster) || UNCLUSTERED
+const toClusterFolder = ({cluster}: About['server']) => toFolderName(cluster) || UNCLUSTERED
 
-function folderOf(type: string, {server, account, stream}: About): string {
-  const cluster = clusterOf(server)
+function buildFolderPath(type: string, {server, account, stream}: About): string {
+  const cluster = toClusterFolder(server)
   const name = toFolderName(server.name)
   if (account === undefined) return `clusters/${cluster}/${name}/${type}`
   const own = `accounts/${toFolderName(account)}`
@@ -139,7 +139,7 @@ function folderOf(type: string, {server, account, stream}: About): string {
   return `${own}/${replicas}/${cluster}__${name}/${type}`
 }
 
-function tagsOf({server, account, stream}: About, more: {[name: string]: string}): Tag[] {
+function buildTags({server, account, stream}: About, more: {[name: string]: string}): Tag[] {
   const tags = {
     account,
     server: server.name,

@@ -115,9 +115,10 @@ const cluster = [
       outcome: 'FAIL',
       find: ({servers}) =>
         byCluster(servers).flatMap(([, members]) => {
-          const gatewaysOf = ({gateways}: ServerFacts) => gateways.toSorted().join(', ') || 'none'
-          const isUniform = new Set(members.map(gatewaysOf)).size === 1
-          return isUniform ? [] : ofServers({servers: members}, gatewaysOf)
+          const formatGateways = ({gateways}: ServerFacts) =>
+            gateways.toSorted().join(', ') || 'none'
+          const isUniform = new Set(members.map(formatGateways)).size === 1
+          return isUniform ? [] : ofServers({servers: members}, formatGateways)
         }),
     },
   ),

@@ -45,7 +45,7 @@ export async function readFacts(
   const ask = async (
     question: Question,
     read: (answer: Answer) => void,
-    found = partsOf(question),
+    found = getParts(question),
   ) => {
     try {
       await archive.ask(question, read)
@@ -77,7 +77,7 @@ export async function readFacts(
   }
 }
 
-const partsOf = ({kind}: Question): readonly Part[] =>
+const getParts = ({kind}: Question): readonly Part[] =>
   kind in PARTS ? PARTS[kind as keyof typeof PARTS] : []
 
 type Ask = (question: Question, read: (answer: Answer) => void, parts?: Part[]) => Promise<unknown>

@@ -47,7 +47,7 @@ export async function gather(
   progress: (done: number, all: number) => void,
 ): Promise<void> {
   const requests = await Promise.all(
-    servers.map(async (server) => ({server, steps: await stepsFor(gathering, server)})),
+    servers.map(async (server) => ({server, steps: await planSteps(gathering, server)})),
   )
   const all = requests.reduce((sum, {steps}) => sum + steps.length, 0)
   let done = 0
@@ -74,7 +74,7 @@ export async function gather(
  * Returns all requests to a server. Each step asks one question, or all questions about one
  * account.
  */
-async function stepsFor(
+async function planSteps(
   {nc, archive, scope, timeout, problems, notes}: Gathering,
   server: ServerInfo,
 ) {

@@ -44,7 +44,9 @@ export async function readChecks(
 
   /** Checks of the same context share their settings, and thereby a connection. */
   const known = new Map<string | undefined, Promise<Settings>>()
-  const settingsOf = async (context: YamlEntry | undefined): Promise<Settings | undefined> => {
+  const readContextSettings = async (
+    context: YamlEntry | undefined,
+  ): Promise<Settings | undefined> => {
     const name = context && document.text(context, 'context')
     if (context && name === undefined) return undefined
 
@@ -71,7 +73,7 @@ export async function readChecks(
     const kind =
       kindField && document.oneOf(kindField, 'kind', Object.keys(KINDS) as (keyof typeof KINDS)[])
     const name = nameField && document.text(nameField, 'name')
-    const settings = await settingsOf(fields.get('context') ?? file.get('context'))
+    const settings = await readContextSettings(fields.get('context') ?? file.get('context'))
     const ready = kind && (await readProperties(document, kind, fields.get('properties'), item.at))
     if (!ready || name === undefined || !settings) continue
 

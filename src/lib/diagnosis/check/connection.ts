@@ -40,8 +40,8 @@ export const connection = defineCheck({
       const started = performance.now()
       const nc = await target.connect()
       const connect = performance.now() - started
-      const ping = await fasterOf(() => flushWithin(nc, target.timeout))
-      const request = await fasterOf(() => requestSelf(nc, target.timeout))
+      const ping = await measureBestTime(() => flushWithin(nc, target.timeout))
+      const request = await measureBestTime(() => requestSelf(nc, target.timeout))
 
       return {
         statuses: [
@@ -60,7 +60,7 @@ export const connection = defineCheck({
 })
 
 /** Measures the faster of two attempts, because the first one also loads code. */
-async function fasterOf(act: () => Promise<void>): Promise<number> {
+async function measureBestTime(act: () => Promise<void>): Promise<number> {
   const times: number[] = []
   while (times.length < 2) {
     const started = performance.now()

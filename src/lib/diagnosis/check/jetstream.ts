@@ -113,7 +113,7 @@ const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
 const most = (shares: Share[]): Share | undefined =>
   shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
 
-const limitOf = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
+const readLimit = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
   readInteger(limits?.[name])
 
 /** The usage of the tier that is closest to its limit. */
@@ -121,7 +121,7 @@ const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share
   most(
     usages.map((usage) => ({
       value: readInteger(usage[what]),
-      limit: limitOf(usage, `max_${what}`),
+      limit: readLimit(usage, `max_${what}`),
     })),
   )
 
@@ -133,7 +133,7 @@ function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | u
   return most(
     streams.flatMap(({config, state}) => {
       const usage = tiers.size > 0 ? (tiers.get(`R${config.num_replicas}`) ?? {}) : info
-      const limits = [readInteger(config.max_consumers), limitOf(usage, 'max_consumers')]
+      const limits = [readInteger(config.max_consumers), readLimit(usage, 'max_consumers')]
       return limits.map((limit) => ({value: state.consumer_count, limit}))
     }),
   )

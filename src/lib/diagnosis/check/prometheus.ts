@@ -21,7 +21,7 @@ export async function renderMetrics(
   namespace = NAMESPACE,
   more: MetricSample[] = [],
 ): Promise<string> {
-  const samples = [...results.flatMap(samplesOf), ...more]
+  const samples = [...results.flatMap(toSamples), ...more]
   const registry = new Registry()
   const names = [...new Set(samples.map(({name}) => name))].sort()
 
@@ -42,7 +42,7 @@ export async function renderMetrics(
   return (await registry.metrics()).trimEnd().replaceAll('\n\n', '\n')
 }
 
-function samplesOf({
+function toSamples({
   name,
   suite,
   item,

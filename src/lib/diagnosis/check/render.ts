@@ -12,7 +12,7 @@ export const NAMESPACE = 'nats_server_check'
 export const formatStatus = (statuses: readonly CheckStatus[]): string =>
   findWorstLevel(statuses).toUpperCase()
 
-const textsOf = (statuses: readonly CheckStatus[], wanted: Level): string[] =>
+const selectTexts = (statuses: readonly CheckStatus[], wanted: Level): string[] =>
   statuses.filter(({level}) => level === wanted).map(({text}) => text)
 
 export type CheckRecord = {
@@ -25,7 +25,7 @@ export type CheckRecord = {
 
 /** Converts a result to the JSON format of the Go client. A limit of 0 means no limit. */
 export function toRecord({name, suite, item, statuses, measures}: CheckResult): CheckRecord {
-  const texts = LEVELS.map((level) => [level, textsOf(statuses, level)] as const)
+  const texts = LEVELS.map((level) => [level, selectTexts(statuses, level)] as const)
   return {
     name,
     status: formatStatus(statuses),
@@ -70,21 +70,21 @@ export function renderNagiosSummary(results: CheckResult[]): string {
   const {status, text} = summarizeResults(results)
   const data = results.flatMap(({name, measures}) =>
     measures.map((measure) =>
-      renderMeasure({...measure, name: labelOf(`${name}::${measure.name}`)}),
+      renderMeasure({...measure, name: quoteLabel(`${name}::${measure.name}`)}),
     ),
   )
   return withData([`${status} ${text}`, ...results.map(headline)].join('\n'), data)
 }
 
 /** Quotes a label. Nagios does not support equals signs in it. */
-const labelOf = (name: string) => `'${inLine(name).replaceAll('=', '_').replaceAll("'", "''")}'`
+const quoteLabel = (name: string) => `'${inLine(name).replaceAll('=', '_').replaceAll("'", "''")}'`
 
 const withData = (text: string, data: string[]) =>
   data.length > 0 ? `${text} | ${data.join(' ')}` : text
 
 function headline({name, item, statuses}: CheckResult): string {
   const texts = LEVELS.flatMap((level) =>
-    textsOf(statuses, level).map((text) => `${LABELS[level]}:${text}`),
+    selectTexts(statuses, level).map((text) => `${LABELS[level]}:${text}`),
   )
   return inLine(
     [formatStatus(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '),

@@ -110,7 +110,7 @@ export async function runAll(
   trace?: (text: string) => void,
 ): Promise<CheckResult[]> {
   const targets = new Map<Settings, CheckTarget>()
-  const targetOf = (settings: Settings) => {
+  const ensureTarget = (settings: Settings) => {
     const target = targets.get(settings) ?? createTarget(settings, trace)
     targets.set(settings, target)
     return target
@@ -122,7 +122,7 @@ export async function runAll(
       tasks.entries(),
       MAX_CONCURRENT,
       async ([i, {name, check, ready, settings}]) => {
-        results[i] = {name, ...(await runCheck(check, ready, targetOf(settings)))}
+        results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
       },
     )
     return results

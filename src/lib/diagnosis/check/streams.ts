@@ -149,7 +149,7 @@ export const message = defineCheck({
     return ready('Stream Message', async (target) => {
       const api = await target.jetstream()
       const [now, stored] = await allInOrder([
-        clockOf(() => streamInfo(api, stream)),
+        readServerClock(() => streamInfo(api, stream)),
         getMessage(api, stream, {last_by_subj: subject}),
       ])
       if (!stored) {
@@ -189,7 +189,7 @@ export const message = defineCheck({
 })
 
 /** Reads the clock of the server, or our own clock if that is not permitted. */
-async function clockOf(info: () => Promise<{ts?: string}>): Promise<number> {
+async function readServerClock(info: () => Promise<{ts?: string}>): Promise<number> {
   try {
     return serverClock(await info())
   } catch (error) {

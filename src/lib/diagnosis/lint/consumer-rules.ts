@@ -47,7 +47,7 @@ const ofConsumers = (
   )
 
 /** Returns the flags that create a consumer with the same filters, ack wait and limits. */
-function flagsOf({config}: Pick<Consumer, 'config'>): string[] {
+function toFlags({config}: Pick<Consumer, 'config'>): string[] {
   const wanted = listFilters({config})
   return [
     ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
@@ -179,7 +179,7 @@ export const CONSUMER_RULES = {
                   'add',
                   [at, name],
                   '--pull',
-                  ...flagsOf({config}),
+                  ...toFlags({config}),
                   '--defaults',
                 ),
               ]

@@ -100,7 +100,7 @@ async function lintStreams(
       for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
         const {name} = setup.stream.config
         findings.push(
-          findingOf(
+          toFinding(
             check,
             {object: consumer ? `${name} > ${consumer}` : name, ...problem},
             options,
@@ -111,24 +111,24 @@ async function lintStreams(
   )
 
   if (checks.includes('leader')) {
-    for (const problem of silent) findings.push(findingOf('leader', problem, options))
+    for (const problem of silent) findings.push(toFinding('leader', problem, options))
   }
 
   if (checks.includes('account')) {
     for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
-      findings.push(findingOf('account', {object: 'the account', evidence}, options))
+      findings.push(toFinding('account', {object: 'the account', evidence}, options))
     }
   }
 
   if (checks.includes('no-dead-letters') && reports.length > 0) {
     const evidence = await findUnrecorded(api, reports, unchecked)
     const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
-    if (evidence) findings.push(findingOf('no-dead-letters', {...problem, evidence}, options))
+    if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
 
   const texts = silent.map(({object, evidence}) => `${object} ${evidence}`)
   return {
-    report: reportOf(findings, checks, {...seen, servers: 0}),
+    report: buildReport(findings, checks, {...seen, servers: 0}),
     missing: [...texts, ...unlisted],
     unchecked,
   }
@@ -154,16 +154,16 @@ async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: s
 async function lintServers(servers: Servers, options: Options): Promise<Result> {
   const {answers, faults} = await collectAnswers(servers, {kind: 'VARZ'})
   const problems = openMonitoring({servers: answers.map(readVariables)})
-  const findings = problems.map((problem) => findingOf('monitoring', problem, options))
+  const findings = problems.map((problem) => toFinding('monitoring', problem, options))
   const checks = options.checks.filter((check) => check in SERVER_RULES)
   const seen = {streams: 0, consumers: 0, servers: answers.length}
   return {
-    report: reportOf(findings, checks, seen),
+    report: buildReport(findings, checks, seen),
     unchecked: faults.map((fault) => describeFaults([fault])),
   }
 }
 
-function findingOf(
+function toFinding(
   check: RuleName,
   {fix, ...problem}: Problem & Pick<LintProblem, 'fix'>,
   {flags}: Options,
@@ -176,7 +176,7 @@ function findingOf(
 }
 
 /** Sorts findings by severity, check and name. */
-function reportOf(
+function buildReport(
   found: LintReport['findings'],
   checks: RuleName[],
   seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,

@@ -36,7 +36,7 @@ const ofStream = (
       : []
   })
 
-const subjectsOf = (consumer: Consumer) => {
+const listConsumedSubjects = (consumer: Consumer) => {
   const filters = listFilters(consumer)
   return filters.length > 0 ? filters : ['>']
 }
@@ -46,9 +46,9 @@ const subjectsOf = (consumer: Consumer) => {
  * them completely.
  */
 function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintProblem['fix'] {
-  const others = subjectsOf(other)
+  const others = listConsumedSubjects(other)
   const isShared = (subject: string) => others.some((one) => overlap(subject, one))
-  const shared = subjectsOf(consumer).filter(isShared)
+  const shared = listConsumedSubjects(consumer).filter(isShared)
   const own = listFilters(consumer).filter((one) => !isShared(one))
   if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
 
@@ -84,7 +84,7 @@ function doubled({config: {name, sources}}: LintedStream): LintProblem[] {
           'stream',
           'edit',
           [name],
-          ...left.flatMap((source) => ['--source', wordOf(source)]),
+          ...left.flatMap((source) => ['--source', formatSource(source)]),
         ),
       ]
       return [{evidence: `has two sources that copy ${covers(a, b) ? b : a} from ${one.name}`, fix}]
@@ -94,7 +94,7 @@ function doubled({config: {name, sources}}: LintedStream): LintProblem[] {
 }
 
 /** Formats a source for the flag: its name, or JSON if it has other settings. */
-const wordOf = (source: {name: string}): string =>
+const formatSource = (source: {name: string}): string =>
   Object.values(source).filter((value) => value !== undefined).length > 1
     ? toJson(source)
     : source.name
@@ -146,9 +146,9 @@ export const STREAM_RULES = {
     ({stream: {config}, consumers}) => {
       if (config.retention !== 'workqueue') return []
       return consumers.flatMap((consumer, i) => {
-        const subjects = subjectsOf(consumer)
+        const subjects = listConsumedSubjects(consumer)
         for (const other of consumers.slice(0, i)) {
-          const others = subjectsOf(other)
+          const others = listConsumedSubjects(other)
           const shared = subjects.filter((subject) => others.some((one) => overlap(subject, one)))
           if (shared.length === 0) continue
 

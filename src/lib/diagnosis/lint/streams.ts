@@ -58,19 +58,23 @@ export async function inspectStreams(
     unchecked: [],
   }
 
-  const domain = domainOf(api)
+  const domain = getDomain(api)
   await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
     const consumers =
-      info.state.consumer_count > 0 ? await consumersOf(api, info.config.name, seen) : []
+      info.state.consumer_count > 0 ? await fetchConsumers(api, info.config.name, seen) : []
     seen.consumers += consumers.length
-    const twins = await twinsOf(api, info, domain)
+    const twins = await findTwins(api, info, domain)
     const orphans = readsChunks ? await abandonedChunks(api, info, seen.unchecked) : []
     look(createLintSetup(info, consumers, {twins, orphans, domain}))
   })
   return seen
 }
 
-async function consumersOf(api: JetStreamApi, stream: string, seen: Seen): Promise<ConsumerInfo[]> {
+async function fetchConsumers(
+  api: JetStreamApi,
+  stream: string,
+  seen: Seen,
+): Promise<ConsumerInfo[]> {
   try {
     const listing = await listReachableConsumers(api, stream)
     seen.silent.push(...silentIn(listing, `${stream} > `))
@@ -86,13 +90,13 @@ async function consumersOf(api: JetStreamApi, stream: string, seen: Seen): Promi
 const DOMAIN_TIMEOUT = 2000
 
 /** The domain of an API; '' without one. */
-function domainOf({prefix, connection}: JetStreamApi): string {
+function getDomain({prefix, connection}: JetStreamApi): string {
   const {domain} = conform(connection.info as unknown, {domain: ''})
   return readDomain(prefix) ?? domain
 }
 
 /** Finds streams of our domain with subjects that this stream copies from other domains. */
-async function twinsOf(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
+async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
   const origins = [config.mirror, ...(config.sources ?? [])].map((origin) =>
     conform(origin as unknown, ORIGIN),
   )

@@ -64,12 +64,12 @@ async function describe(
     const names = subjects.length > 0 ? subjects.join(', ') : '>'
     return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartFlags(flags)}`
   }
-  const names = subjects.length > 0 ? subjects : await subjectsOf(api, stream)
+  const names = subjects.length > 0 ? subjects : await fetchSubjects(api, stream)
   return `Subscribing to JetStream Stream (direct) holding messages with subject ${names.join(', ')} ${describeStart(flags)}`
 }
 
 /** The subjects of a stream, if this user may see them. */
-async function subjectsOf(api: JetStreamApi, stream: string): Promise<string[]> {
+async function fetchSubjects(api: JetStreamApi, stream: string): Promise<string[]> {
   try {
     const {subjects} = (await streamInfo(api, stream)).config
     return subjects?.length ? subjects : ['>']

@@ -41,7 +41,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsAdd)
     const added =
-      flags.config === undefined ? await mappingOf(args) : await readMappings(flags.config)
+      flags.config === undefined ? await readMapping(args) : await readMappings(flags.config)
 
     const {claims} = await changeAccount(account, ({nats}) => {
       for (const [source, targets] of Object.entries(added)) {
@@ -57,7 +57,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
 
 const readMappings = async (file: string) => parseMappings(await readText(file), shownFile(file))
 
-async function mappingOf(args: {
+async function readMapping(args: {
   source?: string
   target?: string
   weight?: string

@@ -75,7 +75,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
           failure = error
           return
         }
-        const owner = accountOf(message)
+        const owner = readAccount(message)
         if (wanted && owner !== wanted) return
         counts.add({account: owner, request: nameApiRequest(message.subject, naming)})
       },
@@ -100,5 +100,5 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
 }
 
 /** The account of a request, or '' if unknown. */
-const accountOf = ({headers}: Msg): string =>
+const readAccount = ({headers}: Msg): string =>
   conform(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc
