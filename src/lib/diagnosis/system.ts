@@ -88,8 +88,10 @@ const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
 
 /** Asks all questions at the same time, and keeps only the facts that the rules need. */
 export async function readSystem(ask: AskServers): Promise<System> {
-  const [servers, unhealthy]: [ServerFacts[], System['unhealthy']] = [[], []]
-  const [routes, gateways]: [System['routes'], System['gateways']] = [new Map(), new Map()]
+  const servers: ServerFacts[] = []
+  const unhealthy: System['unhealthy'] = []
+  const routes: System['routes'] = new Map()
+  const gateways: System['gateways'] = new Map()
   const streams = new Map<string, SystemStream>()
   const accounts = new Map<string, System['accounts'][number]>()
 
@@ -164,7 +166,7 @@ export async function readSystem(ask: AskServers): Promise<System> {
     }
   }
 
-  for (const stream of streams.values()) stream.problems = problemsOf(stream)
+  for (const stream of streams.values()) stream.problems = findUrgentProblems(stream)
   const faults = [missing, ...others].flat()
   return {
     servers,
@@ -272,7 +274,7 @@ export const consumerTitle = (stream: SystemStream, consumer: string): string =>
 /**
  * Finds the urgent problems of a stream. Skips internal streams (`$…`), which the server manages.
  */
-const problemsOf = ({name, info, consumers}: SystemStream): StreamProblem[] =>
+const findUrgentProblems = ({name, info, consumers}: SystemStream): StreamProblem[] =>
   info && !name.startsWith('$')
     ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
     : []

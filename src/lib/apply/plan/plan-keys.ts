@@ -48,17 +48,19 @@ export async function planKeys(
     for (const [key, data] of keys) {
       const revision = current?.get(key)
       if (revision === 'same') continue
+
+      const action = revision === undefined ? 'create' : 'update'
       found.push({
         kind: 'key',
         stream,
         key,
-        action: isDeleted ? 'recreate' : revision === undefined ? 'create' : 'update',
+        action: isDeleted ? 'recreate' : action,
         value: {data, revision},
         differences: [],
         fixed: [],
         ...NO_LOSS,
         forbidden: info && preventUpdate ? 'prevent_update' : undefined,
-        problem: problemOf(api, config, {data, revision}),
+        problem: findKeyProblem(api, config, {data, revision}),
       })
     }
   }
@@ -92,7 +94,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, warn: (text: string) => v
 }
 
 /** Why the server would refuse a value. */
-function problemOf(
+function findKeyProblem(
   {connection}: JetStreamApi,
   {mirror, max_msg_size: bucketLimit = -1}: StreamConfig,
   {data, revision = 0}: KeyChange['value'],
