@@ -23,6 +23,7 @@ const SHAPES: {[id: string]: Output[]} = JSON.parse(
 
 /** Command lines that together print every kind of JSON. */
 const COMMANDS = [
+  'nats apply -f base.yaml --dry-run --json',
   'nats apply -f base.yaml --yes --json',
   'nats diff -f base.yaml --json',
   'nats export --json',
@@ -111,6 +112,7 @@ const COMMANDS = [
   'nats consumer add ORDERS NEW --pull --defaults --json',
   'nats consumer edit ORDERS DISPATCH --description other --force --json',
   'nats consumer copy ORDERS DISPATCH COPY --json',
+  'nats consumer reset ORDERS DISPATCH --force --json',
   'nats consumer resume ORDERS DISPATCH --force --json',
   'nats consumer info ORDERS DISPATCH --json',
   'nats consumer state ORDERS DISPATCH --json',
@@ -308,8 +310,6 @@ const NOT_COVERED = [
   'bench:sub',
   'consumer:cluster:balance',
   'consumer:cluster:step-down',
-  // Prints `reset_seq`, which its type does not declare.
-  'consumer:reset',
   'consumer:sub',
   'consumer:unpin',
   'reply',

@@ -60,15 +60,14 @@ export default class Apply extends NatsCommand {
 
     const api = await this.jetstream()
     const planned = await planChanges(api, wanted, {...flags, warn: this.warn})
+    const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {
       this.log('No changes')
-      return {changes: [], dry_run: flags['dry-run']}
+      return preview
     }
 
     this.log(await renderPlan(planned))
-    if (flags['dry-run']) {
-      throw new Exit(ExitCode.Different, {changes: planned.map(toRecord), dry_run: true})
-    }
+    if (flags['dry-run']) throw new Exit(ExitCode.Different, preview)
 
     const changes = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)

@@ -117,7 +117,7 @@ export async function resetConsumer(
   api: JetStreamApi,
   {stream, consumer, sequence}: {stream: string; consumer: string; sequence?: Integer},
   announcement: Announcement,
-): Promise<ConsumerInfo> {
+): Promise<ConsumerInfo & {reset_seq?: Integer}> {
   announcement.check(stream)
   const payload = sequence ? {seq: sequence} : undefined
   return readConsumer(await api.request(`CONSUMER.RESET.${stream}.${consumer}`, payload))
