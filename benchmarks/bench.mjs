@@ -40,10 +40,15 @@ for (const one of chosen) {
 }
 await close()
 
+function checkGoal({ratio, rate}, own, base) {
+  if (ratio) return {goal: `${ratio}x`, reached: own / base >= ratio}
+  if (rate) return {goal: human(rate), reached: own >= rate}
+  return {goal: '', reached: true}
+}
+
 function show({name, ratio, rate, reference}, {nats, bare}) {
   const [own, base] = [nats, bare].map((results) => median(results.map((result) => result.rate)))
-  const goal = ratio ? `${ratio}x` : rate ? human(rate) : ''
-  const reached = ratio ? own / base >= ratio : rate ? own >= rate : true
+  const {goal, reached} = checkGoal({ratio, rate}, own, base)
   console.log(
     line([
       name,

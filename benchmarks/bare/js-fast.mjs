@@ -36,6 +36,11 @@ const {socket, flush} = await open(url, {
   },
 })
 
+function chooseOperation(index) {
+  if (index === 0) return START
+  return index + 1 === messages ? FINAL : APPEND
+}
+
 function send() {
   const some = Math.min(messages, stored + window) - sent
   if (some <= 0) return
@@ -45,7 +50,7 @@ function send() {
   for (let i = 0; i < some; i++) {
     const at = i * one.length + sequenceEnd
     digits(bytes, at, DIGITS, sent + i + 1)
-    bytes[at + 1] = 48 + (sent + i === 0 ? START : sent + i + 1 === messages ? FINAL : APPEND)
+    bytes[at + 1] = 48 + chooseOperation(sent + i)
   }
 
   sent += some

@@ -13,13 +13,7 @@ const DIGITS = 10
 const bySequence = kind === 'get' && only === undefined
 const subject =
   kind === 'get' ? `$JS.API.DIRECT.GET.${bySequence ? target : `${target}.${only}`}` : target
-// Numbers in JSON cannot start with zeros, but spaces can precede them.
-const body = bySequence
-  ? `{"seq":${' '.repeat(DIGITS)}}`
-  : kind === 'get'
-    ? ''
-    : 'x'.repeat(Number(size))
-const bytes = Buffer.from(frame(subject, body, {reply}))
+const bytes = Buffer.from(frame(subject, createBody(), {reply}))
 const sequenceEnd = bytes.length - 3
 const wanted = kind === 'get' ? Number(size) : 0
 let done = 0
@@ -30,21 +24,27 @@ const finished = new Promise((resolve) => {
 
 const {socket, flush} = await open(url, {
   message(chunk, _reply, _replyEnd, headers, start, end) {
-    // An acknowledgement is {"stream":…}, an error {"error":…}. A returned message has the stored
-    // size.
-    if (
-      kind === 'publish'
-        ? chunk[start + 2] !== 115
-        : kind === 'get'
-          ? end - start !== wanted
-          : start !== headers
-    ) {
+    if (isFailure(chunk, headers, start, end)) {
       throw new Error(chunk.latin1Slice(headers, end))
     }
     if (++done === messages) finish()
     else next()
   },
 })
+
+function createBody() {
+  // Numbers in JSON cannot start with zeros, but spaces can precede them.
+  if (bySequence) return `{"seq":${' '.repeat(DIGITS)}}`
+  return kind === 'get' ? '' : 'x'.repeat(Number(size))
+}
+
+function isFailure(chunk, headers, start, end) {
+  // An acknowledgement is {"stream":…}, an error {"error":…}.
+  if (kind === 'publish') return chunk[start + 2] !== 115
+  // A returned message has the stored size.
+  if (kind === 'get') return end - start !== wanted
+  return start !== headers
+}
 
 function next() {
   if (bySequence) digits(bytes, sequenceEnd, String(done + 1).length, done + 1)

@@ -56,46 +56,56 @@ export async function open(url, {message, chunk = () => {}}) {
         continue
       }
 
-      // MSG subject sid [reply] size, HMSG subject sid [reply] headers-size size: finds the last
-      // spaces, and reads the last two numbers.
-      const extra = letter === LETTER_H ? 1 : 0
-      let i = at + 4 + extra
-      let spaces = 0
-      let first = 0
-      let second = 0
-
-      let third = 0
-      let before = 0
-      let value = 0
-      for (; i < length; i++) {
-        const byte = buffer[i]
-        if (byte === SPACE) {
-          spaces++
-          first = second
-          second = third
-          third = i
-          before = value
-          value = 0
-        } else if (byte === CR) {
-          break
-        } else {
-          value = (value * 10 + byte - ZERO) | 0
-        }
-      }
-
-      if (i >= length) return at
-      const start = i + 2
-      const end = start + value
-      if (end + 2 > length) return at
-
-      const hasReply = spaces === 3 + extra
-      const reply = hasReply ? (extra ? first : second) + 1 : 0
-      const replyEnd = hasReply ? (extra ? second : third) : 0
-      hasNews = true
-      message(buffer, reply, replyEnd, start, extra ? start + before : start, end)
-      at = end + 2
+      const next = parseMessage(at, length, letter)
+      if (next === at) return at
+      at = next
     }
     return length
+  }
+
+  /** Returns the start of the next operation, or `at` if the message is incomplete. */
+  function parseMessage(at, length, letter) {
+    // MSG subject sid [reply] size, HMSG subject sid [reply] headers-size size: finds the last
+    // spaces, and reads the last two numbers.
+    const extra = letter === LETTER_H ? 1 : 0
+    let i = at + 4 + extra
+    let spaces = 0
+    let first = 0
+    let second = 0
+    let third = 0
+    let before = 0
+    let value = 0
+    for (; i < length; i++) {
+      const byte = buffer[i]
+      if (byte === SPACE) {
+        spaces++
+        first = second
+        second = third
+        third = i
+        before = value
+        value = 0
+      } else if (byte === CR) {
+        break
+      } else {
+        value = (value * 10 + byte - ZERO) | 0
+      }
+    }
+
+    if (i >= length) return at
+    const start = i + 2
+    const end = start + value
+    if (end + 2 > length) return at
+
+    let reply = 0
+    let replyEnd = 0
+    if (spaces === 3 + extra) {
+      reply = (extra ? first : second) + 1
+      replyEnd = extra ? second : third
+    }
+
+    hasNews = true
+    message(buffer, reply, replyEnd, start, extra ? start + before : start, end)
+    return end + 2
   }
 
   function other(line, letter) {

@@ -144,7 +144,7 @@ export function translateOldForm(
     )
   }
 
-  const jobs = jobsOf(subject, given)
+  const jobs = createJobs(subject, given)
   const used = new Set(GENERAL)
   for (const job of jobs) addFields(job, given, used)
   const raised = jobs.flatMap(raiseSize)
@@ -184,47 +184,29 @@ export function translateOldForm(
   }
 }
 
-function jobsOf(subject: string, given: Given): Job[] {
-  const clients = (name: string) =>
-    /^0*$/.test(String(given.get(name) ?? '')) ? undefined : String(given.get(name))
-  const pub = clients('pub')
-  const sub = clients('sub')
+function createJobs(subject: string, given: Given): Job[] {
+  const pub = readClients(given, 'pub')
+  const sub = readClients(given, 'sub')
   const is = (name: string) => given.get(name) === true
+  checkCombination(subject, given)
 
-  const job = (kind: BenchKindName, number: string | undefined, about: Fields = []): Job[] => {
-    if (number === undefined) return []
+  const job = (kind: BenchKindName, clients: string | undefined, about: Fields = []): Job[] => {
+    if (clients === undefined) return []
     return [
       {
         kind,
         subject: WITHOUT_SUBJECT.includes(kind) ? undefined : subject,
-        fields: [['clients', number], ...about],
+        fields: [['clients', clients], ...about],
       },
     ]
   }
 
-  if (!pub && !sub) {
-    throw new UsageError('no publishers or subscribers', 'give --pub 1, --sub 1 or both')
-  }
-  if (is('js') && is('kv')) throw new UsageError('--js and --kv cannot be combined')
-  if (is('pull') && is('push')) throw new UsageError('--pull and --push cannot be combined')
-
-  if (is('request') || is('reply')) {
-    if (is('js') || is('kv')) {
-      throw new UsageError('--request and --reply cannot be combined with --js or --kv')
-    }
-    if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
-      throw new UsageError(
-        'requesters and responders need separate commands',
-        `nats bench service serve ${shellWord(subject)} and nats bench service request ${shellWord(subject)}`,
-      )
-    }
-    return is('request') ? job('service request', pub) : job('service serve', sub)
-  }
-
+  if (is('request')) return job('service request', pub)
+  if (is('reply')) return job('service serve', sub)
   if (is('kv')) return [...job('kv put', pub), ...job('kv get', sub)]
   if (is('js')) {
     const isOwn = (given.get('stream') ?? OWN_STREAM) === OWN_STREAM
-    const read = is('pull') ? 'js fetch' : is('push') ? 'js consume' : 'js ordered'
+    const read = chooseReader(given)
 
     // An existing consumer has its own filter.
     const hasFilter = read !== 'js ordered' && given.has('consumer')
@@ -243,6 +225,41 @@ function jobsOf(subject: string, given: Given): Job[] {
   }
   if (pub && sub) return job('pubsub', pub, [['subscribers', sub]])
   return [...job('pub', pub), ...job('sub', sub)]
+}
+
+/** Returns the number of publishers or subscribers as it was written, or undefined for none. */
+function readClients(given: Given, name: 'pub' | 'sub'): string | undefined {
+  const clients = String(given.get(name) ?? '')
+  return /^0*$/.test(clients) ? undefined : clients
+}
+
+/** @throws UsageError if the flags select no kind of benchmark, or kinds that exclude each other */
+function checkCombination(subject: string, given: Given): void {
+  const pub = readClients(given, 'pub')
+  const sub = readClients(given, 'sub')
+  const is = (name: string) => given.get(name) === true
+
+  if (!pub && !sub) {
+    throw new UsageError('no publishers or subscribers', 'give --pub 1, --sub 1 or both')
+  }
+  if (is('js') && is('kv')) throw new UsageError('--js and --kv cannot be combined')
+  if (is('pull') && is('push')) throw new UsageError('--pull and --push cannot be combined')
+  if (!is('request') && !is('reply')) return
+
+  if (is('js') || is('kv')) {
+    throw new UsageError('--request and --reply cannot be combined with --js or --kv')
+  }
+  if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
+    throw new UsageError(
+      'requesters and responders need separate commands',
+      `nats bench service serve ${shellWord(subject)} and nats bench service request ${shellWord(subject)}`,
+    )
+  }
+}
+
+function chooseReader(given: Given): BenchKindName {
+  if (given.get('pull') === true) return 'js fetch'
+  return given.get('push') === true ? 'js consume' : 'js ordered'
 }
 
 /**
@@ -333,23 +350,25 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
       given.set(flag.name, takesNext ? words[++i]! : word.slice(word.indexOf('=') + 1))
     } else if (attached) {
       throw new UsageError(`${written} takes no value`)
-    } else if (!written.startsWith('--no-')) {
-      given.set(flag.name, true)
-    } else if (DEFAULTS.includes(flag.name)) {
-      given.set(flag.name, false)
     } else {
-      given.delete(flag.name)
+      setSwitch(given, flag.name, !written.startsWith('--no-'))
     }
   }
 
-  const [subject, ...more] = subjects
-  if (subject === undefined || more.length > 0) {
-    const problem =
-      subject === undefined ? 'the subject is missing' : 'there is more than one subject'
-    throw new UsageError(problem, 'see: nats bench --help')
-  }
+  return {given, subject: requireOneSubject(subjects), passed}
+}
 
-  return {given, subject, passed}
+/** A switch that is off counts as given only if it is on by default. */
+function setSwitch(given: Given, name: string, isOn: boolean): void {
+  if (isOn || DEFAULTS.includes(name)) given.set(name, isOn)
+  else given.delete(name)
+}
+
+function requireOneSubject([subject, ...more]: string[]): string {
+  const hint = 'see: nats bench --help'
+  if (subject === undefined) throw new UsageError('the subject is missing', hint)
+  if (more.length > 0) throw new UsageError('there is more than one subject', hint)
+  return subject
 }
 
 function unknownFlag(written: string, known: string[]): UsageError {

@@ -34,7 +34,8 @@ export function latency(microseconds: number): string {
   const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? UNITS.at(-1)!
   const amount = rounded / size
   if (amount >= 1000 || unit === 'ns') return `${number(Math.round(amount))}${unit}`
-  return `${amount.toFixed(amount >= 100 ? 0 : amount >= 10 ? 1 : 2)}${unit}`
+  if (amount >= 100) return `${amount.toFixed(0)}${unit}`
+  return `${amount.toFixed(amount >= 10 ? 1 : 2)}${unit}`
 }
 
 /** A latency on a scale, without zeros at the end: `10µs`. */

@@ -177,7 +177,8 @@ export class Exchange implements Receiver<void> {
 
     const {pace, share} = run
     const from = inFlight.next
-    const wanted = pace ? pace.count() - from : plan.sleep ? 1 : Infinity
+    const unpaced = plan.sleep ? 1 : Infinity
+    const wanted = pace ? pace.count() - from : unpaced
     const due = Math.min(this.room, wanted)
     if (due < 1) return
 

@@ -141,19 +141,29 @@ export function publish(options: WorkloadOptions): Workload {
 }
 
 /**
+ * Returns the most messages of a block. Preparing a large block takes longer than sending few
+ * messages. With a rate, few are due at a time.
+ */
+function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | undefined {
+  if (sleep) return 1
+  return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
+}
+
+const isFull = (group: Group, now: number): boolean =>
+  group.size >= GROUP_BYTES || now - group.since >= GROUP_MS
+
+/**
  * Publishes groups of blocks. The PONG after a group confirms that the server has received it. The
  * latency is the time from the PING (with a rate: from when the first message of the group was due)
  * to its PONG.
  */
 function publisher(
   client: BenchClient,
-  {sleep: pauseMs, rate, messages}: BenchmarkSettings,
+  plan: BenchmarkSettings,
   template: FrameTemplate,
 ): Workload {
-  // Preparing a large block takes longer than sending few messages. With a rate, few are due at a
-  // time.
-  const maxBlock = pauseMs ? 1 : rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
-  const {frames, bytes} = createFrames(client, template, maxBlock)
+  const {sleep: pauseMs} = plan
+  const {frames, bytes} = createFrames(client, template, chooseMaxBlock(plan))
   const spare: Buffer[] = []
 
   function write(group: Group, first: number, count: number): void {
@@ -181,6 +191,7 @@ function publisher(
 
   async function work(run: ClientRun): Promise<void> {
     const {share, pace, signal} = run
+    const window = pace ? RATE_WINDOW : WINDOW
     const unconfirmed: Promise<void>[] = []
     let group: Group | undefined
 
@@ -207,15 +218,18 @@ function publisher(
       group ??= {count: 0, blocks: [], size: 0, since: pace ? pace.due(sent) : now}
       write(group, share.first + sent, count)
       sent += count
-      if (pace || pauseMs || group.size >= GROUP_BYTES || now - group.since >= GROUP_MS) endGroup()
+      if (pace || pauseMs || isFull(group, now)) endGroup()
 
-      if (unconfirmed.length >= (pace ? RATE_WINDOW : WINDOW)) {
+      if (unconfirmed.length >= window) {
         await run.settle(unconfirmed.shift()!)
       }
 
-      if (pauseMs) await pause(pauseMs, signal)
-      // A publisher that is late never waits, but the answers of the server must be read.
-      else if (pace) await nextTurn()
+      if (pauseMs) {
+        await pause(pauseMs, signal)
+      } else if (pace) {
+        // A publisher that is late never waits, but the answers of the server must be read.
+        await nextTurn()
+      }
     }
 
     endGroup()

@@ -185,7 +185,8 @@ export function changeStream(before: StreamConfig, changes: Json): StreamConfig 
   // A window equal to the previous age was probably limited by it. With sources, the default of the
   // server is no window.
   const wasLimited = window === before.max_age && isZero(config.sources)
-  return {...config, duplicate_window: wasLimited ? undefined : age ? least(window, age) : window}
+  if (wasLimited) return {...config, duplicate_window: undefined}
+  return {...config, duplicate_window: age ? least(window, age) : window}
 }
 
 /**

@@ -1,5 +1,5 @@
 import {setTimeout as delay} from 'node:timers/promises'
-import {createInbox, nuid} from '@nats-io/nats-core'
+import {createInbox, nuid, type Subscription} from '@nats-io/nats-core'
 import {CliError, isDenied} from '../../base/errors.ts'
 import {type Integer, readInteger} from '../../base/integers.ts'
 import {watchLife} from '../../connection/watch.ts'
@@ -55,184 +55,196 @@ export interface OrderedReader extends Receiver<Delivery> {
  * A consumer whose sequence shows gaps (ADR-17). Flow control (ADR-9) or the size of requests
  * adapts it to a slow reader, without pausing the connection.
  */
-export type OrderedConsumer = {
-  /** Creates the consumer, which starts delivery. */
-  open(): Promise<CreatedConsumer>
-  /** Returns false if the consumer may still exist. */
-  close(): Promise<boolean>
-  /**
-   * To be called once per heartbeat interval. Returns the number of intervals without the expected
-   * response.
-   */
-  beat(): number
-  /** Number of messages after the newest one. */
-  pending(): number
-  /** Whether only one response arrives for each request. */
-  isCutShort(): boolean
-}
+export class OrderedConsumer {
+  private readonly api: JetStreamApi
+  private readonly options: ReadOptions
+  private readonly mode: Mode
+  private readonly reader: OrderedReader
 
-export function orderedConsumer(
-  api: JetStreamApi,
-  options: ReadOptions,
-  mode: Mode,
-  reader: OrderedReader,
-): OrderedConsumer {
-  const {connection} = api
-  const {stream} = options
-  const name = nuid.next()
-  const inbox = createInbox(inboxPrefix(connection))
-  const delivery = new Delivery()
-  let created: Promise<CreatedConsumer> | undefined
-  let requests: PullRequests | undefined
+  private readonly name = nuid.next()
+  private readonly inbox: string
+  private readonly delivery = new Delivery()
+  private readonly subscription: Subscription
+  private readonly stopWatching: () => void
+  private created: Promise<CreatedConsumer> | undefined
+  private requests: PullRequests | undefined
 
   /** Messages of a pull request. */
-  let batch = BATCH
+  private batch = BATCH
   /** Messages after the newest one. */
-  let pending = 0
-  let delivered = 0
+  private remaining = 0
+  private delivered = 0
 
   /** Messages and statuses. */
-  let responses = 0
-  let hasNews = false
+  private responses = 0
+  private hasNews = false
 
   /** Number of heartbeat intervals since the last response. */
-  let silent = 0
+  private silent = 0
   /** Number of heartbeats since the last message, while the consumer has more. */
-  let stalled = 0
+  private stalled = 0
 
   /** Flow control to answer when the reader has caught up. */
-  const unanswered: string[] = []
-  let isPaused = false
-  let isClosed = false
+  private readonly unanswered: string[] = []
+  private isPaused = false
+  private isClosed = false
 
-  // Each request has its own reply subject.
-  const subscription = tapSubscription(connection, mode === 'push' ? inbox : `${inbox}.*`, {
-    message,
-    chunk,
-    error: reader.error,
-  })
+  constructor(api: JetStreamApi, options: ReadOptions, mode: Mode, reader: OrderedReader) {
+    this.api = api
+    this.options = options
+    this.mode = mode
+    this.reader = reader
 
-  const stopWatching = watchLife(connection, {
-    refused: (error) => error.subject === requests?.subject && reader.error(error),
-  })
+    const {connection} = api
+    this.inbox = createInbox(inboxPrefix(connection))
 
-  async function open() {
-    created = createConsumer(api, {...options, name, deliver: mode === 'push' ? inbox : undefined})
-    const consumer = await created
-    if (delivered === 0) pending = consumer.pending
-    batch = Math.min(options.batch ?? BATCH, consumer.maxBatch)
-    if (mode !== 'push') requests = new PullRequests(api, stream, consumer.name, inbox)
-    refill()
+    // Each request has its own reply subject.
+    const subject = mode === 'push' ? this.inbox : `${this.inbox}.*`
+    this.subscription = tapSubscription(connection, subject, {
+      message: (frame) => this.message(frame),
+      chunk: () => this.chunk(),
+      error: reader.error,
+    })
+
+    this.stopWatching = watchLife(connection, {
+      refused: (error) => error.subject === this.requests?.subject && reader.error(error),
+    })
+  }
+
+  /** Number of messages after the newest one. */
+  pending(): number {
+    return this.remaining
+  }
+
+  /** Whether only one response arrives for each request. */
+  isCutShort(): boolean {
+    return this.mode === 'pull' && this.responses === 1
+  }
+
+  /** Creates the consumer, which starts delivery. */
+  async open(): Promise<CreatedConsumer> {
+    const {api, options, mode, name, inbox} = this
+    const deliver = mode === 'push' ? inbox : undefined
+    this.created = createConsumer(api, {...options, name, deliver})
+    const consumer = await this.created
+
+    if (this.delivered === 0) this.remaining = consumer.pending
+    this.batch = Math.min(options.batch ?? BATCH, consumer.maxBatch)
+    if (mode !== 'push') this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
+    this.refill()
     return consumer
   }
 
-  async function close() {
-    if (!isClosed) stopWatching()
-    if (connection.isClosed()) return true
+  /** Returns false if the consumer may still exist. */
+  async close(): Promise<boolean> {
+    if (!this.isClosed) this.stopWatching()
+    if (this.api.connection.isClosed()) return true
 
-    if (!isClosed) subscription.unsubscribe()
-    isClosed = true
+    if (!this.isClosed) this.subscription.unsubscribe()
+    this.isClosed = true
 
     // The last message can arrive before the response to the creation, which may also be lost.
     const late = delay(RELEASE_MS, true, {ref: false})
     const mayExist =
-      created?.then(
+      this.created?.then(
         () => true,
         (error) => !isAnswer(error),
       ) ?? false
-    return (await Promise.race([mayExist, late])) ? removeConsumer(api, stream, name) : true
+    if (!(await Promise.race([mayExist, late]))) return true
+    return removeConsumer(this.api, this.options.stream, this.name)
   }
 
-  function beat() {
-    silent++
-    if (requests?.expected !== 0) return Math.max(silent, stalled)
+  /**
+   * To be called once per heartbeat interval. Returns the number of intervals without the expected
+   * response.
+   */
+  beat(): number {
+    this.silent++
+    if (this.requests?.expected !== 0) return Math.max(this.silent, this.stalled)
     // No messages are wanted, but without requests the server deletes the consumer.
-    if (silent % KEEP_BEATS === 0) request({batch: 1})
+    if (this.silent % KEEP_BEATS === 0) this.request({batch: 1})
     return 0
   }
 
-  function message(frame: Frame) {
-    if (isClosed) return
+  private message(frame: Frame) {
+    if (this.isClosed) return
 
-    responses++
-    hasNews = true
-    silent = 0
-    if (!delivery.read(frame)) return readStatusOf(frame)
-    if (delivery.consumerSequence !== delivered + 1) {
-      return reader.lost('messages were lost on the way')
+    this.responses++
+    this.hasNews = true
+    this.silent = 0
+    if (!this.delivery.read(frame)) return this.handleStatus(frame)
+    if (this.delivery.consumerSequence !== this.delivered + 1) {
+      return this.reader.lost('messages were lost on the way')
     }
 
-    delivered++
-    stalled = 0
-    pending = delivery.pending
-    requests?.took()
-    reader.message(frame, delivery)
+    this.delivered++
+    this.stalled = 0
+    this.remaining = this.delivery.pending
+    this.requests?.took()
+    this.reader.message(frame, this.delivery)
   }
 
-  function readStatusOf(frame: Frame): void {
+  private handleStatus(frame: Frame): void {
     const status = readStatus(frame)
     if (!status) return
 
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
-    if (answerTo) unanswered.push(answerTo)
-    if (newest > delivered) {
-      reader.lost('messages were lost on the way')
+    if (answerTo) this.unanswered.push(answerTo)
+    if (newest > this.delivered) {
+      this.reader.lost('messages were lost on the way')
     } else if (meaning === 'expired' || meaning === 'complete') {
-      requests?.ended(status)
+      this.requests?.ended(status)
     } else if (meaning === 'refused') {
-      reader.error(new CliError(`stream ${stream} cannot be read: ${description} (${code})`))
+      this.reader.error(
+        new CliError(`stream ${this.options.stream} cannot be read: ${description} (${code})`),
+      )
     } else if (meaning !== 'alive') {
-      reader.lost(description.toLowerCase() || 'the consumer is out of reach')
+      this.reader.lost(description.toLowerCase() || 'the consumer is out of reach')
     } else if (!answerTo) {
-      if (pending > 0 && !isPaused) stalled++
-      reader.idle()
+      if (this.remaining > 0 && !this.isPaused) this.stalled++
+      this.reader.idle()
     }
   }
 
-  function chunk(): void {
-    if (!hasNews || isClosed) return
+  private chunk(): void {
+    if (!this.hasNews || this.isClosed) return
 
-    hasNews = false
-    reader.chunk?.()
+    this.hasNews = false
+    this.reader.chunk?.()
 
-    const {busy} = reader
-    if (busy && !isPaused) {
-      isPaused = true
+    const {busy} = this.reader
+    if (busy && !this.isPaused) {
+      this.isPaused = true
       busy.then(() => {
-        isPaused = false
-        refill()
-      }, reader.error)
+        this.isPaused = false
+        this.refill()
+      }, this.reader.error)
     }
 
-    refill()
+    this.refill()
   }
 
   /** Requests more messages, unless the reader is behind. */
-  function refill(): void {
-    if (isPaused || isClosed) return
+  private refill(): void {
+    if (this.isPaused || this.isClosed) return
 
-    for (const subject of unanswered.splice(0)) connection.publish(subject)
-    if (!requests) return
+    for (const subject of this.unanswered.splice(0)) this.api.connection.publish(subject)
+    if (!this.requests) return
 
-    const singles = Math.max(1, Math.min(SINGLES, pending)) - requests.expected
-    if (mode === 'single') {
-      request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
-    } else if (requests.expected <= batch / 2) {
-      request({batch: batch - requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
+    const singles = Math.max(1, Math.min(SINGLES, this.remaining)) - this.requests.expected
+    if (this.mode === 'single') {
+      this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
+    } else if (this.requests.expected <= this.batch / 2) {
+      this.request({batch: this.batch - this.requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
     }
   }
 
-  function request(body: PullBody, times = 1): void {
-    const {max_payload} = connection.info!
-    requests?.send({expires: EXPIRES_MS * 1e6, max_bytes: BYTES + 2 * max_payload, ...body}, times)
-  }
-
-  return {
-    open,
-    close,
-    beat,
-    pending: () => pending,
-    isCutShort: () => mode === 'pull' && responses === 1,
+  private request(body: PullBody, times = 1): void {
+    const {max_payload} = this.api.connection.info!
+    this.requests?.send(
+      {expires: EXPIRES_MS * 1e6, max_bytes: BYTES + 2 * max_payload, ...body},
+      times,
+    )
   }
 }
 

@@ -9,13 +9,7 @@ import {isNotFound, type JetStreamApi} from '../api.ts'
 import type {Delivery} from '../consume/delivery.ts'
 import type {Getter} from './getter.ts'
 import {chooseGetter, findRetention, keepsDeadMessages, replaceConsumer} from './method.ts'
-import {
-  HEARTBEAT_MS,
-  type Mode,
-  type OrderedConsumer,
-  type OrderedReader,
-  orderedConsumer,
-} from './ordered.ts'
+import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import {isBehind, type ReadContext, reachedEnd, retryRead, type Slice} from './slice.ts'
 import {walk} from './walk.ts'
@@ -190,7 +184,7 @@ class Reading implements OrderedReader {
   /** Starts a consumer after the last message, unless a newer attempt has begun. */
   private async begin(attempt: number): Promise<void> {
     const {api, slice, start, mode} = this
-    const consumer = orderedConsumer(api, {...slice, start}, mode, this)
+    const consumer = new OrderedConsumer(api, {...slice, start}, mode, this)
     this.consumer = consumer
     const {pending, after, bound} = await consumer.open()
     if (this.over || attempt !== this.attempts) return
@@ -296,7 +290,8 @@ class Reading implements OrderedReader {
 
     checkLiveness(api.connection)
     this.lostEarly++
-    this.mode = this.mode === 'push' ? 'pull' : consumer.isCutShort() ? 'single' : this.mode
+    if (this.mode === 'push') this.mode = 'pull'
+    else if (consumer.isCutShort()) this.mode = 'single'
     this.lost('the consumer has fallen silent')
   }
 

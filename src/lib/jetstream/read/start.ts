@@ -55,7 +55,9 @@ export async function resolveStart(
   start: Start,
 ) {
   if (!('last' in start || 'new' in start)) return start
-  const filters = 'new' in start ? [] : subjects.length > 0 ? subjects : ['>']
+
+  const selected = subjects.length > 0 ? subjects : ['>']
+  const filters = 'new' in start ? [] : selected
   const last = await Promise.all(
     filters.map((subject) => getMessage(api, stream, {last_by_subj: subject})),
   )

@@ -220,10 +220,15 @@ export function percentileAxis(largest: number): ChartAxis {
   }
 }
 
+const MAGNITUDES: [size: number, unit: string][] = [
+  [1e9, 'G'],
+  [1e6, 'M'],
+  [1e3, 'k'],
+]
+
 /** A number with up to three digits: `5.87M`, `120k`, `48`. */
 export function short(value: number): string {
-  const [size, unit] =
-    value >= 1e9 ? [1e9, 'G'] : value >= 1e6 ? [1e6, 'M'] : value >= 1e3 ? [1e3, 'k'] : [1, '']
+  const [size, unit] = MAGNITUDES.find(([least]) => value >= least) ?? [1, '']
   const amount = value / size
   return amount >= 1000
     ? number(Math.round(amount)) + unit

@@ -45,7 +45,8 @@ const curvesOf = (
   shown.flatMap(({result, label, color}) => {
     const median = medianRun(result)?.run
     const runs = [...result.runs.filter((run) => run !== median), ...(median ? [median] : [])]
-    const name = shown.length > 1 ? label : result.runs.length > 1 ? 'median run' : ''
+    const runLabel = result.runs.length > 1 ? 'median run' : ''
+    const name = shown.length > 1 ? label : runLabel
     return runs.flatMap((run) => {
       const points = pointsOf(run)
       return points.length > 1
