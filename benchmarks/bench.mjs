@@ -91,10 +91,10 @@ function costs(results) {
         who === 'others' ? '' : ` ${nanoseconds(user / rate)}+${nanoseconds(kernel / rate)} ns`
       return `${who}${cost} (${percent(user + kernel)} %)`
     })
-  return `${text.join(', ')}: ${limitOf(shares)}`
+  return `${text.join(', ')}: ${describeLimit(shares)}`
 }
 
-function limitOf([client, server, beside, others]) {
+function describeLimit([client, server, beside, others]) {
   const sum = (...of) => of.reduce((total, {user, kernel}) => total + user + kernel, 0)
   if (sum(others) > OTHERS) return 'other work had a part of the machine'
   if (sum(client) > AT_WORK) {

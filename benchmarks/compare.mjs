@@ -66,7 +66,7 @@ const run = ([program, ...first], args, options) =>
   spawnSync(program, [...first, ...args], {env, cwd: folder, ...options})
 
 /** The rate that a benchmark prints, in messages per second. */
-async function rateOf(program, {args, msgs, peer, endless}) {
+async function measureRate(program, {args, msgs, peer, endless}) {
   const count = ['--msgs', String(msgs), '--no-progress']
   const [name, ...first] = program
   const helper =
@@ -80,7 +80,7 @@ async function rateOf(program, {args, msgs, peer, endless}) {
 }
 
 /** Milliseconds of a whole command. */
-function timeOf(program, {args, input, before}) {
+function measureTime(program, {args, input, before}) {
   before?.()
   const stdin = input ? openSync(join(folder, input), 'r') : 'ignore'
   const start = performance.now()
@@ -148,8 +148,8 @@ console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
 await table(
   '`nats bench`, messages per second',
   BENCHMARKS,
-  rateOf,
+  measureRate,
   (theirs, ours) => ours / theirs,
 )
-await table('command, milliseconds', COMMANDS, timeOf, (theirs, ours) => theirs / ours)
+await table('command, milliseconds', COMMANDS, measureTime, (theirs, ours) => theirs / ours)
 await close()

@@ -71,7 +71,7 @@ async function next(args) {
   return result
 }
 
-const lineOf = (i) => String(i).padStart(SIZE, 'x')
+const createLine = (i) => String(i).padStart(SIZE, 'x')
 
 /** Publishes lines, and checks some of the stored messages. */
 async function publish(args) {
@@ -86,7 +86,7 @@ async function publish(args) {
     ...Array.from({length: 1000}, () => 1 + Math.floor(Math.random() * LINES)),
   ]) {
     const {message} = await api('STREAM.MSG.GET.PUBLISH', {seq})
-    if (Buffer.from(message.data, 'base64').toString() !== lineOf(seq - 1)) {
+    if (Buffer.from(message.data, 'base64').toString() !== createLine(seq - 1)) {
       throw new Error(`message ${seq} is wrong`)
     }
   }
@@ -164,7 +164,7 @@ await compare([
   {
     name: `publish -J --send-on newline, ${LINES} lines of 128 B (goal: 100,000/s)`,
     prepare: () =>
-      writeFileSync(lines, Array.from({length: LINES}, (_, i) => `${lineOf(i)}\n`).join('')),
+      writeFileSync(lines, Array.from({length: LINES}, (_, i) => `${createLine(i)}\n`).join('')),
     nats: () => publish([BIN, 'publish', '-J', 'publish', '--send-on', 'newline']),
     bare: () => publish(bare('publish', 'publish')),
   },

@@ -24,9 +24,9 @@ const [source, copy] = ['source', 'copy'].map((name) => join(folder, name))
 const file = await open(source, 'w')
 for (let left = BYTES; left > 0; left -= BLOCK) await file.write(randomBytes(Math.min(left, BLOCK)))
 await file.close()
-const wanted = await digestOf(source)
+const wanted = await hashFile(source)
 
-async function digestOf(path) {
+async function hashFile(path) {
   const hash = createHash('sha256')
   for await (const block of createReadStream(path, {highWaterMark: BLOCK})) hash.update(block)
   return hash.digest('base64')
@@ -53,7 +53,7 @@ async function put(args) {
 async function get(args) {
   rmSync(copy, {force: true})
   const result = await transfer(args)
-  if ((await digestOf(copy)) !== wanted) throw new Error(`${args.join(' ')} wrote different data`)
+  if ((await hashFile(copy)) !== wanted) throw new Error(`${args.join(' ')} wrote different data`)
   return result
 }
 

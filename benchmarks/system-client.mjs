@@ -6,7 +6,7 @@ const nc = await connect({servers: url})
 const servers = Number(count)
 
 /** A server with so many routes that its answer has the wanted size. */
-function answerOf(i, bytes, member) {
+function createAnswer(i, bytes, member) {
   const id = `N${String(i).padStart(55, 'A')}`
   const server = {
     name: `n${i}`,
@@ -39,7 +39,8 @@ function answerOf(i, bytes, member) {
   )
 }
 
-const all = (bytes, member) => Array.from({length: servers}, (_, i) => answerOf(i, bytes, member))
+const all = (bytes, member) =>
+  Array.from({length: servers}, (_, i) => createAnswer(i, bytes, member))
 const short = all(1000, 'statsz')
 const long = all(Number(size), 'data')
 const answer = (answers) => ({

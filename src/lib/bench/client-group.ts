@@ -12,7 +12,7 @@ import {assignRoles, countPoolMessages, createRunOrder, type RunOrder, within} f
 import {type ClientReport, Tally} from './tally.ts'
 import {MessagePool, type Workload, type WorkloadFacts} from './workload/workload.ts'
 
-/** Everything that a crew needs to start. It can be sent to another thread. */
+/** Everything that a group needs to start. It can be sent to another thread. */
 export type GroupOptions = {
   plan: BenchmarkPlan
   /** The file of --payload. */
@@ -38,7 +38,7 @@ export type GroupEvents = {
 export interface ClientGroup {
   readonly members: GroupMember[]
   readonly agent?: AgentFacts
-  /** Maximum delay of a command to this crew, in milliseconds. */
+  /** Maximum delay of a command to this group, in milliseconds. */
   readonly lead?: number
   /** Prepares a run, so that no early message of another client is missed. */
   prepare(order: RunOrder): Promise<void>
@@ -53,13 +53,13 @@ export interface ClientGroup {
 }
 
 /**
- * Prepares a run of crews that share counters and a pool.
+ * Prepares a run of groups that share counters and a pool.
  *
  * @param number from 0; -1 is the warm-up
  * @param shift for agents: by how many milliseconds the coordinator's clock is ahead
  */
 export async function prepareAll(
-  crews: ClientGroup[],
+  groups: ClientGroup[],
   options: GroupOptions,
   number: number,
   shift?: number,
@@ -70,20 +70,20 @@ export async function prepareAll(
   new Float64Array(counters).fill(0)
   new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))
   await Promise.all(
-    crews.map((crew) => crew.prepare({...createRunOrder(possible, number, roles), shift})),
+    groups.map((group) => group.prepare({...createRunOrder(possible, number, roles), shift})),
   )
 }
 
-/** Waits for all crews. If one fails, closes the others and throws its error. */
+/** Waits for all groups. If one fails, closes the others and throws its error. */
 export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): Promise<C[]> {
   const outcomes = await Promise.allSettled(starting)
   const failed = outcomes.find((outcome) => outcome.status === 'rejected')
-  const crews = outcomes.flatMap((outcome) =>
+  const groups = outcomes.flatMap((outcome) =>
     outcome.status === 'fulfilled' ? [outcome.value] : [],
   )
-  if (!failed) return crews
+  if (!failed) return groups
 
-  await Promise.all(crews.map((crew) => crew.close()))
+  await Promise.all(groups.map((group) => group.close()))
   throw failed.reason
 }
 
@@ -93,7 +93,7 @@ export const worstLoad = (loads: ClientLoad[]): ClientLoad => ({
 })
 
 /** What the latencies of a client measure. */
-function latencyOf({kind, way}: BenchmarkPlan, role: ClientRole): string {
+function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
   if (way === 'deliver') return 'delivery'
   const {clients, subscribers} = kinds[kind]
   return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
@@ -116,7 +116,7 @@ export class LocalGroup implements ClientGroup {
   }
 
   static async start(options: GroupOptions, events: GroupEvents): Promise<LocalGroup> {
-    const crew = new LocalGroup(options, events)
+    const group = new LocalGroup(options, events)
     const pool = new MessagePool(options.pool)
     const {warn} = events
 
@@ -130,14 +130,14 @@ export class LocalGroup implements ClientGroup {
           pool,
           warn,
         })
-        crew.clients.push({member, client, workload})
+        group.clients.push({member, client, workload})
       }
 
       // The server must have the subscriptions before anything is sent.
-      await Promise.all(crew.clients.map(({client}) => client.connection.flush()))
-      return crew
+      await Promise.all(group.clients.map(({client}) => client.connection.flush()))
+      return group
     } catch (error) {
-      await crew.close()
+      await group.close()
       throw error
     }
   }
@@ -197,7 +197,7 @@ export class LocalGroup implements ClientGroup {
     run.finish()
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - before
-    const of = latencyOf(this.options.plan, member.role)
+    const of = describeLatency(this.options.plan, member.role)
     return () => ({...tally.report(member, of, reconnects), failure})
   }
 
@@ -215,7 +215,7 @@ export class LocalGroup implements ClientGroup {
   }
 }
 
-/** The events that a crew in another thread or on another machine sends. */
+/** The events that a group in another thread or on another machine sends. */
 export type EventMessage =
   | {say: 'warn'; text: string}
   | {say: 'failed'; client: number; why: Described}
@@ -228,10 +228,10 @@ export const sendEvents = (send: (message: EventMessage) => void): GroupEvents =
 })
 
 /**
- * All messages from a crew in another thread or on another machine: events, and an answer to each
+ * All messages from a group in another thread or on another machine: events, and an answer to each
  * order.
  */
-export type CrewMessage =
+export type GroupMessage =
   | EventMessage
   | {say: 'broken'; why: Described}
   | {say: 'ready' | 'armed' | 'closed' | 'clock'}
@@ -243,7 +243,7 @@ type Waiting = {resolve(answer: unknown): void; reject(error: unknown): void}
 export abstract class RemoteGroup<Order extends object> {
   readonly members: GroupMember[]
   protected readonly events: GroupEvents
-  /** The error after which the crew sends no more answers. */
+  /** The error after which the group sends no more answers. */
   private failure: unknown
   /** Orders without an answer yet, by the name of the expected answer. */
   private readonly waiting = new Map<string, Waiting>()
@@ -255,7 +255,7 @@ export abstract class RemoteGroup<Order extends object> {
 
   protected abstract send(order: Order): void
 
-  protected ask<Answer = unknown>(answer: CrewMessage['say'], order?: Order): Promise<Answer> {
+  protected ask<Answer = unknown>(answer: GroupMessage['say'], order?: Order): Promise<Answer> {
     return new Promise((resolve, reject) => {
       if (this.failure) return reject(this.failure)
       this.waiting.set(answer, {resolve: resolve as Waiting['resolve'], reject})
@@ -263,7 +263,7 @@ export abstract class RemoteGroup<Order extends object> {
     })
   }
 
-  protected handle(message: CrewMessage): void {
+  protected handle(message: GroupMessage): void {
     const {events} = this
     if (message.say === 'warn') events.warn(message.text)
     else if (message.say === 'failed') events.failed(message.client, message.why)

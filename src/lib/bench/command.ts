@@ -193,13 +193,13 @@ function startLines(plan: BenchmarkPlan): string[] {
   const shares = assignShares(plan, roles)
   const lines = roles.slice(0, MAX_LINES).map((role, i) => {
     const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
-    return `[${i + 1}] Starting ${isMixed ? `Core NATS ${role}` : title}, ${taskOf(plan, role, count)}`
+    return `[${i + 1}] Starting ${isMixed ? `Core NATS ${role}` : title}, ${describeTask(plan, role, count)}`
   })
   if (roles.length > MAX_LINES) lines.push(`… and ${number(roles.length - MAX_LINES)} more`)
   return [`Starting ${title} benchmark [${facts.join(', ')}]`, ...lines]
 }
 
-function taskOf({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
+function describeTask({kind, way}: BenchmarkPlan, role: ClientRole, count = Infinity): string {
   if (kinds[kind].isEndless && count === Infinity) return 'hit control-c to stop'
 
   const verbs: {[role in ClientRole]?: string} = {

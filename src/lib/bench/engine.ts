@@ -136,7 +136,7 @@ export async function runBench(
       started,
       command,
       plan: withWindow(plan, setup),
-      environment: describeEnvironment(version, bench.crews.length - agents.length),
+      environment: describeEnvironment(version, bench.groups.length - agents.length),
       server,
       receiver,
       timed: kinds[plan.kind].timed,
@@ -163,7 +163,7 @@ function withWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan
 
 class Bench {
   readonly id = nuid.next()
-  crews: ClientGroup[] = []
+  groups: ClientGroup[] = []
   ending: EarlyEnd | undefined
   private readonly words: string[]
   private readonly host: Host
@@ -195,7 +195,7 @@ class Bench {
   }
 
   get agents(): AgentFacts[] {
-    return this.crews.flatMap(({agent}) => agent ?? [])
+    return this.groups.flatMap(({agent}) => agent ?? [])
   }
 
   get hasLost(): boolean {
@@ -211,16 +211,16 @@ class Bench {
       failed: (_client, failed) => this.stop({failed}),
       published: (client, messages) => {
         this.published.set(client, messages)
-        this.concludeIfPublished()
+        this.reportIfPublished()
       },
     }
 
     const lost = ({host, lost}: AgentFacts) => {
       warn(`Agent ${host} was lost: ${lost}`)
-      this.concludeIfPublished()
+      this.reportIfPublished()
     }
 
-    this.crews = await (agents
+    this.groups = await (agents
       ? agents.start(words, options, {...events, lost})
       : startHere(options, events))
     observer?.gathered?.(this.agents)
@@ -240,18 +240,18 @@ class Bench {
   }
 
   private async runOnce(number: number): Promise<Run> {
-    const {options, crews, host} = this
+    const {options, groups, host} = this
     const {plan} = options
     await this.setup.beforeRun?.()
     this.published = new Map()
-    await prepareAll(crews, options, number)
+    await prepareAll(groups, options, number)
 
-    const isHere = crews.every((crew) => crew instanceof LocalGroup)
-    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(crews.map((crew) => crew.lead ?? 0))
+    const isHere = groups.every((group) => group instanceof LocalGroup)
+    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(groups.map((group) => group.lead ?? 0))
     const start = await this.schedule(lead)
     const started = new Date(Date.now() + start - clock()).toISOString()
     const running = Promise.all(
-      crews.map((crew) => crew.run({start, duration: getRunDuration(plan, number)})),
+      groups.map((group) => group.run({start, duration: getRunDuration(plan, number)})),
     )
     host.observer?.begins?.(number)
 
@@ -314,26 +314,26 @@ class Bench {
   }
 
   /** Informs the subscribers in this benchmark when all publishers are done or lost. */
-  private concludeIfPublished(): void {
+  private reportIfPublished(): void {
     const {plan, members} = this.options
     if (plan.subscribers === undefined) return
 
     const lost = new Set(
-      this.crews.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)),
+      this.groups.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)),
     )
     const publishers = members.filter((member) => member.role === 'publisher' && !lost.has(member))
     if (!publishers.every(({client}) => this.published.has(client))) return
-    for (const crew of this.crews) crew.reportPublished(this.published)
+    for (const group of this.groups) group.reportPublished(this.published)
   }
 
   private stop(ending: EarlyEnd): void {
     if (this.ending) return
     this.ending = ending
-    for (const crew of this.crews) crew.stop()
+    for (const group of this.groups) group.stop()
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.crews.map((crew) => crew.close()))
+    await Promise.all(this.groups.map((group) => group.close()))
     await this.setup.close?.()
   }
 }

@@ -169,7 +169,7 @@ export function translateOldForm(
 
   const line = [
     'bench',
-    ...(isPlan ? ['run', planText(subject, jobs)] : commandOf(jobs[0]!)),
+    ...(isPlan ? ['run', planText(subject, jobs)] : toCommandWords(jobs[0]!)),
     ...asFlags(report),
   ]
 
@@ -293,7 +293,7 @@ function raiseSize({kind, fields}: Job): string[] {
   return [`--size is ${STAMP_BYTES}: each message contains its number`]
 }
 
-const commandOf = ({kind, subject, fields}: Job): string[] => [
+const toCommandWords = ({kind, subject, fields}: Job): string[] => [
   ...kind.split(' '),
   ...(subject === undefined ? [] : [subject]),
   ...asFlags(fields),

@@ -1,36 +1,39 @@
-// The code of a worker thread of a benchmark: a crew that the main thread controls with messages
+// The code of a worker thread of a benchmark: a group that the main thread controls with messages
 // (threads.ts).
 import {parentPort, workerData} from 'node:worker_threads'
 import {describeError} from '../base/errors.ts'
-import {type CrewMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
+import {type GroupMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
 import type {RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 
 export type ThreadOrder =
-  | {say: 'arm'; order: RunOrder}
+  | {say: 'prepare'; order: RunOrder}
   | {say: 'run'; time: RunTime}
-  | {say: 'conclude'; published: Map<number, number>}
+  | {say: 'reportPublished'; published: Map<number, number>}
   | {say: 'stop'}
   | {say: 'close'}
 
-const send = (message: CrewMessage) => parentPort!.postMessage(message)
+if (!parentPort) throw new Error('this file only runs in a worker thread')
+const port = parentPort
+
+const send = (message: GroupMessage) => port.postMessage(message)
 
 async function work(): Promise<void> {
-  const crew = await LocalGroup.start(workerData as GroupOptions, sendEvents(send))
-  parentPort!.on('message', async (message: ThreadOrder) => {
-    if (message.say === 'arm') {
-      await crew.prepare(message.order)
+  const group = await LocalGroup.start(workerData as GroupOptions, sendEvents(send))
+  port.on('message', async (message: ThreadOrder) => {
+    if (message.say === 'prepare') {
+      await group.prepare(message.order)
       send({say: 'armed'})
     } else if (message.say === 'run') {
-      send({say: 'report', report: await crew.run(message.time)})
-    } else if (message.say === 'conclude') {
-      crew.reportPublished(message.published)
+      send({say: 'report', report: await group.run(message.time)})
+    } else if (message.say === 'reportPublished') {
+      group.reportPublished(message.published)
     } else if (message.say === 'stop') {
-      crew.stop()
+      group.stop()
     } else {
-      await crew.close()
+      await group.close()
       send({say: 'closed'})
-      parentPort!.close()
+      port.close()
     }
   })
   send({say: 'ready'})

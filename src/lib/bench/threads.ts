@@ -71,9 +71,9 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   static async start(options: GroupOptions, events: GroupEvents): Promise<ThreadGroup> {
-    const crew = new ThreadGroup(options, events)
-    await crew.ask('ready')
-    return crew
+    const group = new ThreadGroup(options, events)
+    await group.ask('ready')
+    return group
   }
 
   protected send(order: ThreadOrder): void {
@@ -81,7 +81,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async prepare(order: RunOrder): Promise<void> {
-    await this.ask('armed', {say: 'arm', order})
+    await this.ask('armed', {say: 'prepare', order})
   }
 
   async run(time: RunTime): Promise<GroupReport> {
@@ -90,7 +90,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   reportPublished(published: Map<number, number>): void {
-    this.send({say: 'conclude', published})
+    this.send({say: 'reportPublished', published})
   }
 
   stop(): void {

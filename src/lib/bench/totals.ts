@@ -147,11 +147,11 @@ export function findFailure(
   result: BenchmarkResult,
   ending: EarlyEnd | undefined,
 ): CliError | undefined {
-  const failure = failureOf(result, ending)
+  const failure = explainFailure(result, ending)
   return failure && new CliError(failure.message, {...failure, result})
 }
 
-function failureOf(
+function explainFailure(
   {runs, plan, agents = []}: BenchmarkResult,
   ending: EarlyEnd | undefined,
 ): Described | undefined {

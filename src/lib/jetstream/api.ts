@@ -277,7 +277,7 @@ export class ApiError extends CliError {
         ? Number(/\((\d{5})\)$/.exec(description)?.[1] ?? errCode)
         : errCode
     super(`${description} (${errCode || code})`, {
-      exitCode: exitCodeOf(code, causeCode),
+      exitCode: chooseExitCode(code, causeCode),
       hint: HINTS[causeCode],
     })
     this.code = code
@@ -287,7 +287,7 @@ export class ApiError extends CliError {
   }
 }
 
-function exitCodeOf(code: number, errCode: number): number {
+function chooseExitCode(code: number, errCode: number): number {
   if (CONFLICTS.has(errCode)) return ExitCode.Conflict
   if (errCode === 10039 || errCode === 10076) return ExitCode.NoResponders
   if (code === 404 || MISSING.has(errCode)) return ExitCode.NotFound

@@ -50,7 +50,7 @@ export async function warningsOfAll(api: JetStreamApi, streams: StreamInfo[]): P
 /** Whether clients acknowledged a message lately. */
 export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' | 'ts'>): boolean {
   const maxSilence = Math.max(SILENCE_MS, Number(info.config.ack_wait ?? 0) / 1e6)
-  return silenceOf(info, [info.ack_floor?.last_active]) < maxSilence
+  return measureSilence(info, [info.ack_floor?.last_active]) < maxSilence
 }
 
 /**
@@ -81,7 +81,9 @@ function withoutClient(info: ConsumerInfo): HealthProblem[] {
     ? info.push_bound
     : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
   if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
-  if (silenceOf(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS) {
+  if (
+    measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active]) < SILENCE_MS
+  ) {
     return []
   }
 
@@ -89,5 +91,5 @@ function withoutClient(info: ConsumerInfo): HealthProblem[] {
 }
 
 /** Milliseconds since the last of these times; Infinity without one. */
-const silenceOf = (info: {ts?: string}, times: (string | undefined)[]): number =>
+const measureSilence = (info: {ts?: string}, times: (string | undefined)[]): number =>
   serverClock(info) - largest(times.filter(isTime).map((time) => Date.parse(time)))

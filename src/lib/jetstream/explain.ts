@@ -53,7 +53,7 @@ export async function explain(error: unknown): Promise<void> {
       break
     }
     case SUBJECTS_OVERLAP:
-      add(error, await inTime(ownerOf(api, stream, payload)))
+      add(error, await inTime(findSubjectOwner(api, stream, payload)))
   }
 }
 
@@ -79,7 +79,7 @@ function didYouMean(name: string, names: string[] = []): string | undefined {
 }
 
 /** The first subject of a new configuration that another stream stores. */
-async function ownerOf(
+async function findSubjectOwner(
   api: JetStreamApi,
   name: string,
   payload: object = {},

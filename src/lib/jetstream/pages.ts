@@ -110,7 +110,7 @@ async function readPages(fetch: (offset: number) => Promise<Page>, key: string):
   // Stops if a server announces more than it has, or returns the same page again.
   const hasNewEntries = (page: Page) => {
     const before = seen.size
-    for (const name of [...entries(page, key).map(nameOf), ...missingIn(page)]) seen.add(name)
+    for (const name of [...entries(page, key).map(getItemName), ...missingIn(page)]) seen.add(name)
     return seen.size > before
   }
 
@@ -130,7 +130,7 @@ async function readPages(fetch: (offset: number) => Promise<Page>, key: string):
 function merge<T>(pages: Page[], key: string): Listing<T> {
   const items = new Map<string, T>()
   for (const page of pages) {
-    for (const item of entries(page, key)) items.set(nameOf(item), item as T)
+    for (const item of entries(page, key)) items.set(getItemName(item), item as T)
   }
 
   const missing = [...new Set(pages.flatMap(missingIn))]
@@ -148,7 +148,7 @@ const entries = (page: Page, key: string): unknown[] =>
 const missingIn = (page: Page): string[] =>
   Array.isArray(page.missing) ? page.missing.map(String) : []
 
-function nameOf(item: unknown): string {
+function getItemName(item: unknown): string {
   const {name, config} = item as {name?: string; config?: {name?: string} | null}
   return typeof item === 'string' ? item : name || config?.name || toJson(item)
 }

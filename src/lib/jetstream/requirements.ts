@@ -33,7 +33,7 @@ export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
     const level = info.api?.level ?? 0
     const before = info.reserved_memory === undefined ? '2.9.0' : '2.10.0'
     const version = LEVELS.find(([least]) => level >= least)?.[1] ?? before
-    return seriesOf(version) === seriesOf(connected) ? connected : version
+    return getSeries(version) === getSeries(connected) ? connected : version
   } catch (error) {
     if (isDenied(error) || (error as CliError).exitCode === ExitCode.NoResponders) return connected
     throw error
@@ -46,7 +46,7 @@ export async function isServerAtLeast(api: JetStreamApi, version: string): Promi
 }
 
 /** `2.10` of `2.10.27`. */
-const seriesOf = (version: string): string => version.split('.', 2).join('.')
+const getSeries = (version: string): string => version.split('.', 2).join('.')
 
 /**
  * Refuses features that the JetStream servers lack, because old servers silently drop unknown

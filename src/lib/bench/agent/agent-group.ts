@@ -20,7 +20,7 @@ export type AgentEvents = GroupEvents & {lost(agent: AgentFacts): void}
 
 type AcceptedAgent = {id: string; host: string; environment: Environment}
 
-type AgentCrewOptions = {connection: NatsConnection; events: AgentEvents; signal: AbortSignal}
+type AgentGroupOptions = {connection: NatsConnection; events: AgentEvents; signal: AbortSignal}
 
 const ANSWERS = ['ready', 'armed', 'clock', 'report', 'closed', 'warn', 'failed', 'published']
 
@@ -37,11 +37,11 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   private constructor(
     job: string,
     agent: AcceptedAgent,
-    crewOptions: GroupOptions,
-    options: AgentCrewOptions,
+    groupOptions: GroupOptions,
+    options: AgentGroupOptions,
   ) {
     const {host, id, environment} = agent
-    const {members, counters} = crewOptions
+    const {members, counters} = groupOptions
     const {connection, events} = options
     super(members, {...events, warn: (text) => events.warn(`Agent ${host}: ${text}`)})
 
@@ -67,27 +67,27 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   static async start(
     job: string,
     agent: AcceptedAgent,
-    crewOptions: GroupOptions,
-    options: AgentCrewOptions,
+    groupOptions: GroupOptions,
+    options: AgentGroupOptions,
   ) {
-    const crew = new AgentGroup(job, agent, crewOptions, options)
+    const group = new AgentGroup(job, agent, groupOptions, options)
     const {signal} = options
-    const interrupt = () => crew.fail(signal.reason)
+    const interrupt = () => group.fail(signal.reason)
     signal.addEventListener('abort', interrupt)
 
     try {
-      const {id, facts, payload} = crewOptions
-      await crew.ask('ready', {
+      const {id, facts, payload} = groupOptions
+      await group.ask('ready', {
         say: 'gather',
         id,
         facts,
         payload: payload && Buffer.from(payload).toString('base64'),
       })
-      await crew.synchronize()
-      return crew
+      await group.synchronize()
+      return group
     } catch (error) {
-      crew.send({say: 'close'})
-      crew.channel.close()
+      group.send({say: 'close'})
+      group.channel.close()
       throw error
     } finally {
       signal.removeEventListener('abort', interrupt)

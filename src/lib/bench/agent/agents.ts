@@ -98,18 +98,18 @@ export class Agents {
    */
   async start(
     words: string[],
-    crewOptions: GroupOptions,
+    groupOptions: GroupOptions,
     events: AgentEvents,
   ): Promise<ClientGroup[]> {
     const {connection, signal, clients} = this
-    const {members} = crewOptions
+    const {members} = groupOptions
     const agents = await this.find()
     this.clients += members.length
 
     const parts = agents.map((agent, at) => ({
       agent,
       part: {
-        ...crewOptions,
+        ...groupOptions,
         members: members.filter((_, i) => (clients + i) % agents.length === at),
       },
     }))
@@ -181,7 +181,7 @@ export class Agents {
       .filter((agent) => !this.isFree(agent))
       .map(
         (agent) =>
-          `${agent.host} ${isSame(agent) ? 'is busy' : `has ${releaseOf(agent)}, not ${release(version, PROTOCOL)}`}`,
+          `${agent.host} ${isSame(agent) ? 'is busy' : `has ${describeAgentRelease(agent)}, not ${release(version, PROTOCOL)}`}`,
       )
 
     const found = [free.join(', ') || 'none', ...others].join('; ')
@@ -231,7 +231,7 @@ export class Agents {
   }
 }
 
-const releaseOf = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) =>
+const describeAgentRelease = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) =>
   release(version, newer)
 
 type ServiceStatistics = {

@@ -40,10 +40,10 @@ export class AgentJob {
   private readonly channel: Channel
   /** The size of the file of --payload. */
   private readonly payloadSize: number | undefined
-  private readonly crewOptions: GroupOptions
+  private readonly groupOptions: GroupOptions
   private starting: Promise<ClientGroup[]> | undefined
-  private crews: ClientGroup[] = []
-  private armed: {number: number; shift: number} | undefined
+  private groups: ClientGroup[] = []
+  private prepared: {number: number; shift: number} | undefined
   private running: Promise<void> | undefined
   private messages = 0
   private isEnding = false
@@ -52,7 +52,7 @@ export class AgentJob {
     const roles = assignRoles(plan)
     this.payloadSize = payload
     this.options = options
-    this.crewOptions = {
+    this.groupOptions = {
       plan,
       id: '',
       facts: {},
@@ -89,7 +89,7 @@ export class AgentJob {
   }
 
   private receive(message: ToAgent): void {
-    const {crews} = this
+    const {groups} = this
     switch (message?.say) {
       case 'gather':
         this.start(message)
@@ -98,7 +98,7 @@ export class AgentJob {
         this.send({say: 'clock', clock: machineClock(), time: Date.now()})
         break
       case 'arm':
-        void this.orLeave(this.arm(message))
+        void this.orLeave(this.prepare(message))
         break
       case 'run':
         this.running = this.orLeave(this.run(message))
@@ -107,11 +107,11 @@ export class AgentJob {
         const published = message.published.map(
           ([client, count]) => [Number(client), Number(count)] as const,
         )
-        for (const crew of crews) crew.reportPublished(new Map(published))
+        for (const group of groups) group.reportPublished(new Map(published))
         break
       }
       case 'stop':
-        for (const crew of crews) crew.stop()
+        for (const group of groups) group.stop()
         break
       case 'close':
         void this.end()
@@ -122,7 +122,7 @@ export class AgentJob {
   }
 
   private start({id, facts, payload}: {id: unknown; facts: unknown; payload?: unknown}): void {
-    const {crewOptions, payloadSize} = this
+    const {groupOptions, payloadSize} = this
     if (this.starting || typeof id !== 'string') throw new Error('a control message is invalid')
 
     const body = typeof payload === 'string' ? Buffer.from(payload, 'base64') : undefined
@@ -130,12 +130,16 @@ export class AgentJob {
       throw new Error('the payload does not have the announced size')
     }
 
-    Object.assign(crewOptions, {id, facts: checkFacts(crewOptions.plan.kind, facts), payload: body})
+    Object.assign(groupOptions, {
+      id,
+      facts: checkFacts(groupOptions.plan.kind, facts),
+      payload: body,
+    })
     this.starting = this.connect()
     this.starting.then(
-      (crews) => {
-        this.crews = crews
-        this.send({say: 'ready', threads: crews.length})
+      (groups) => {
+        this.groups = groups
+        this.send({say: 'ready', threads: groups.length})
       },
       (error) => {
         this.send({say: 'broken', why: describeError(error)})
@@ -145,8 +149,8 @@ export class AgentJob {
   }
 
   private async connect(): Promise<ClientGroup[]> {
-    const {crewOptions, options} = this
-    await checkStream(crewOptions.plan, options.limits, options.settings)
+    const {groupOptions, options} = this
+    await checkStream(groupOptions.plan, options.limits, options.settings)
 
     const events = sendEvents((message) => this.send(message))
     const warn = (text: string) => {
@@ -154,43 +158,43 @@ export class AgentJob {
       events.warn(text)
     }
 
-    return startHere(crewOptions, {...events, warn})
+    return startHere(groupOptions, {...events, warn})
   }
 
   private orLeave(work: Promise<void>): Promise<void> {
     return work.catch((error) => this.leave(describeError(error).message))
   }
 
-  private async arm({number, shift}: {number: number; shift: number}): Promise<void> {
-    const {crewOptions, crews} = this
-    const {repeat} = crewOptions.plan
+  private async prepare({number, shift}: {number: number; shift: number}): Promise<void> {
+    const {groupOptions, groups} = this
+    const {repeat} = groupOptions.plan
     const isValid =
       Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
-    if (crews.length === 0 || this.running || !isValid) {
+    if (groups.length === 0 || this.running || !isValid) {
       throw new Error('a run was ordered at the wrong time')
     }
 
-    await prepareAll(crews, crewOptions, number, shift)
-    this.armed = {number, shift}
+    await prepareAll(groups, groupOptions, number, shift)
+    this.prepared = {number, shift}
     this.send({say: 'armed'})
   }
 
   private async run({start}: {start: number}): Promise<void> {
-    const {crewOptions, crews, armed} = this
-    const {plan, members} = crewOptions
-    if (!armed || !Number.isFinite(start)) throw new Error('a run was ordered at the wrong time')
+    const {groupOptions, groups, prepared} = this
+    const {plan, members} = groupOptions
+    if (!prepared || !Number.isFinite(start)) throw new Error('a run was ordered at the wrong time')
 
-    this.armed = undefined
-    const {number, shift} = armed
+    this.prepared = undefined
+    const {number, shift} = prepared
     const late = Math.max(0, machineClock() + shift - start)
-    const counters = new Float64Array(crewOptions.counters)
+    const counters = new Float64Array(groupOptions.counters)
     const sendProgress = () =>
       this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
 
     const timer = setInterval(sendProgress, PROGRESS_MS)
     try {
       const time = {start, duration: getRunDuration(plan, number)}
-      const reports = await Promise.all(crews.map((crew) => crew.run(time)))
+      const reports = await Promise.all(groups.map((group) => group.run(time)))
       const clients = reports.flatMap((report) => report.clients)
       if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
       this.running = undefined
@@ -209,14 +213,14 @@ export class AgentJob {
     if (this.isEnding) return
 
     this.isEnding = true
-    const crews = (await this.starting?.catch(() => [])) ?? []
-    for (const crew of crews) crew.stop()
+    const groups = (await this.starting?.catch(() => [])) ?? []
+    for (const group of groups) group.stop()
 
     // Clients that do not stop in time end with their thread.
     const stopped = new AbortController()
     await Promise.race([this.running, sleep(STOP_MS, stopped.signal)])
     stopped.abort()
-    await Promise.all(crews.map((crew) => crew.close()))
+    await Promise.all(groups.map((group) => group.close()))
     if (why === undefined) this.send({say: 'closed'})
     this.channel.close()
     this.ended.resolve({why, messages: this.messages})

@@ -55,7 +55,7 @@ export function refusal(
     return `its --max-rate is ${number(limits.rate)} messages per second, but ${asked}`
   }
 
-  return forbidden(subjectsOf(plan), limits)
+  return forbidden(listUsedSubjects(plan), limits)
 }
 
 function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string | undefined {
@@ -68,7 +68,7 @@ function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string
  * The subjects that a benchmark uses. Those of a stream that it reads are known later
  * (checkStream).
  */
-function subjectsOf(plan: BenchmarkPlan): string[] {
+function listUsedSubjects(plan: BenchmarkPlan): string[] {
   const {kind, subject, subjects, way, stream} = plan
   if (subject === undefined) return stream ? [] : [kinds[kind].storedOn?.(plan) ?? '>']
   if (way === 'publish') return [`${subject}.>`]

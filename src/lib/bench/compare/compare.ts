@@ -103,9 +103,9 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
   const between = others.flatMap(({label, result}) => {
     const kind = result.plan.kind
     const baseKind = first!.result.plan.kind
-    const settings = differences(settingsOf(first!.result), settingsOf(result))
+    const settings = differences(collectSettings(first!.result), collectSettings(result))
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
-    const environment = differences(environmentOf(first!.result), environmentOf(result))
+    const environment = differences(collectEnvironment(first!.result), collectEnvironment(result))
 
     // Jobs of one plan differ intentionally.
     const isComparable = plan.length === 0 || withinFile
@@ -140,7 +140,7 @@ const STREAM_FIELDS = [
   'max_msgs_per_subject',
 ]
 
-function settingsOf({plan, stream}: BenchmarkResult): Facts {
+function collectSettings({plan, stream}: BenchmarkResult): Facts {
   const facts = Object.entries(planFacts(plan)).filter(([name]) => !IGNORED_FIELDS.has(name))
   const ofStream = stream
     ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
@@ -148,7 +148,7 @@ function settingsOf({plan, stream}: BenchmarkResult): Facts {
   return Object.fromEntries([...facts, ...ofStream])
 }
 
-function environmentOf({server, environment, agents}: BenchmarkResult): Facts {
+function collectEnvironment({server, environment, agents}: BenchmarkResult): Facts {
   const {nats, node, platform, arch, cpu, cpus, memory} = environment
   return {
     'server version': server.version,
@@ -190,7 +190,7 @@ export function computeDifference(
     first: before.value,
     value: after.value,
     ratio: before.value > 0 ? after.value / before.value : undefined,
-    verdict: verdictOf(name, before, after),
+    verdict: decideVerdict(name, before, after),
   }
 }
 
@@ -198,7 +198,7 @@ export function computeDifference(
  * Any difference in faults counts. Other figures vary between runs, so the runs of both results
  * must not overlap.
  */
-function verdictOf(name: FigureName, before: Figure, after: Figure): Verdict {
+function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict {
   const {over, more} = figure(name)
   const a = before.runs
   const b = after.runs

@@ -26,14 +26,14 @@ export const latency: BenchmarkKind = {
   settings: (options) => ({
     messages: getMessageCount(options, 10_000),
     rate: options.throughput || 1000,
-    way: wayOf(options),
+    way: chooseWay(options),
   }),
   minSize: ({request}) => (request ? 0 : MARK_BYTES),
   setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),
 }
 
-function wayOf({request, 'server-b': other}: BenchOptions): BenchmarkSettings['way'] {
+function chooseWay({request, 'server-b': other}: BenchOptions): BenchmarkSettings['way'] {
   if (request) return 'request'
   return other === undefined ? 'publish' : 'deliver'
 }

@@ -13,23 +13,23 @@ import {type GivenFlag, toAgentWords} from '../words.ts'
 
 type JobFlag = YamlFlag & {allowNo?: boolean}
 
-const fieldsOf = (kind: BenchKindName) =>
+const getJobFields = (kind: BenchKindName) =>
   new Map(Object.entries(jobFlags(kinds[kind].flags) as unknown as {[name: string]: JobFlag}))
 
 /** The flag names of aliases, for example `throughput` for `rate`. */
 const ALIASES = new Map(
   KINDS.flatMap((kind) =>
-    [...fieldsOf(kind)].flatMap(([name, {aliases = []}]) =>
+    [...getJobFields(kind)].flatMap(([name, {aliases = []}]) =>
       aliases.map((alias) => [alias, name] as const),
     ),
   ),
 )
 
-const namesOf = (kind: BenchKindName) => [
+const listFieldNames = (kind: BenchKindName) => [
   ...Object.keys(kinds[kind].args),
-  ...fieldsOf(kind).keys(),
+  ...getJobFields(kind).keys(),
 ]
-const KNOWN_FIELDS = [...new Set(['kind', ...KINDS.flatMap(namesOf), ...ALIASES.keys()])]
+const KNOWN_FIELDS = [...new Set(['kind', ...KINDS.flatMap(listFieldNames), ...ALIASES.keys()])]
 
 /**
  * A field of a job. `use` is called if the kind has the field. If not, `optional` fields are
@@ -87,7 +87,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
   const kind = kindField && document.oneOf(kindField, 'kind', KINDS)
   if (!kind) return undefined
 
-  const flags = fieldsOf(kind)
+  const flags = getJobFields(kind)
   const {args} = kinds[kind]
 
   const given: GivenFlag[] = []
@@ -101,7 +101,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     if (!flag && !(name in args)) {
       if (optional) continue
 
-      const others = KINDS.filter((other) => namesOf(other).includes(name))
+      const others = KINDS.filter((other) => listFieldNames(other).includes(name))
       document.fault(
         keyAt,
         `${kind} has no ${key}; ${list(others)} ${others.length > 1 ? 'have' : 'has'} it`,
@@ -117,7 +117,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     // Without a `--no-…` flag, the command line cannot express `false`, which is the default.
     if (value === undefined || (value === false && !flag!.allowNo)) continue
     options[name] = value
-    given.push(...givenOf(document, field, flag && name, value))
+    given.push(...readGivenValues(document, field, flag && name, value))
   }
 
   if ('subject' in args && !fields.has('subject')) {
@@ -137,7 +137,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
  *
  * @param flag undefined for the subject
  */
-function givenOf(
+function readGivenValues(
   document: YamlDocument,
   field: JobField,
   flag: string | undefined,

@@ -48,7 +48,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
 
   const name = optionalText(document, plan, 'name')
   const defaults = readFields(document, optionalEntries(document, plan, 'defaults'), 'a job')
-  const drafts = itemsOf(document, plan, 'stages', '- name: first', {
+  const drafts = readItems(document, plan, 'stages', '- name: first', {
     what: 'a plan',
     at: root.at,
   }).map((item) => readStage(document, item))
@@ -99,7 +99,7 @@ function optionalEntries(
   return entry ? document.entries(entry, name) : new Map()
 }
 
-function itemsOf(
+function readItems(
   document: YamlDocument,
   entries: Map<string, YamlEntry>,
   name: string,
@@ -118,9 +118,10 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
   const at = stage.get('name')?.at ?? item.at
   if (!stage.has('name')) document.fault(item.at, 'a stage needs a name')
   const name = optionalText(document, stage, 'name') ?? ''
-  const jobs = itemsOf(document, stage, 'jobs', '- kind: pub', {what: 'a stage', at: item.at}).map(
-    (job) => readJob(document, job),
-  )
+  const jobs = readItems(document, stage, 'jobs', '- kind: pub', {
+    what: 'a stage',
+    at: item.at,
+  }).map((job) => readJob(document, job))
   const sweep = readSweep(document, optionalEntries(document, stage, 'sweep'))
 
   return {

@@ -15,16 +15,16 @@ type Report = {
   render(results: LabelledResult[], warnings?: string[]): string | undefined | Promise<string>
 }
 
-const resultsOf = (entries: LabelledResult[]): BenchmarkResult[] =>
+const listResults = (entries: LabelledResult[]): BenchmarkResult[] =>
   entries.map(({result}) => result)
 const MILLISECOND = 1e6
 
 const REPORTS = {
-  csv: {title: 'metric data in csv file', render: (entries) => toCsv(resultsOf(entries))},
-  hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(resultsOf(entries))},
+  csv: {title: 'metric data in csv file', render: (entries) => toCsv(listResults(entries))},
+  hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(listResults(entries))},
   histogram: {
     title: 'latency distribution in file',
-    render: (entries) => toHgrm(resultsOf(entries), MILLISECOND),
+    render: (entries) => toHgrm(listResults(entries), MILLISECOND),
   },
   html: {
     title: 'report in file',
@@ -180,7 +180,7 @@ export function toCsv(results: BenchmarkResult[]): string {
         ...(name === undefined ? [] : [name]),
         ...(runs.length > 1 ? [i + 1] : []),
       ].join('-')
-      return rowsOf(run).map(([client, totals]) => row(runId, client, totals))
+      return listRows(run).map(([client, totals]) => row(runId, client, totals))
     }),
   )
 
@@ -188,7 +188,7 @@ export function toCsv(results: BenchmarkResult[]): string {
   return renderCsv([...COLUMNS, ...(hasLatency ? heads : [])], rows)
 }
 
-function rowsOf(run: Run): [client: string, totals: Totals][] {
+function listRows(run: Run): [client: string, totals: Totals][] {
   const count = {P: 0, S: 0}
   const clients = run.clients.map((client): [string, Totals] => {
     const letter = SENDING.includes(client.role) ? 'P' : 'S'

@@ -125,15 +125,15 @@ export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
   perScreen(({terminal}) => {
     const lines = listGroups(plan, run).flatMap((group, i) => [
       ...(i === 0 ? [] : ['']),
-      ...linesOf(group, terminal),
+      ...formatGroup(group, terminal),
     ])
     return `\n${lines.join('\n')}\n`
   })
 
-function linesOf({title, totals, clients}: Group, isShort: boolean): string[] {
+function formatGroup({title, totals, clients}: Group, isShort: boolean): string[] {
   const name = isShort ? title : `NATS ${title}`
   const latencies = (latency: LatencyStats | undefined) =>
-    latency && !isShort ? latenciesOf(latency) : ''
+    latency && !isShort ? formatLatencies(latency) : ''
   if (clients.length <= 1) return [`${name} stats: ${rates(totals)}${latencies(totals.latency)}`]
 
   const lines = clients
@@ -150,14 +150,14 @@ function linesOf({title, totals, clients}: Group, isShort: boolean): string[] {
       : []),
     '',
     ` ${name} aggregated stats: ${rates(totals)}`,
-    ` message rates ${spreadOf(clients.map((client) => client.rate))} msgs`,
+    ` message rates ${formatSpread(clients.map((client) => client.rate))} msgs`,
     ...(totals.latency && !isShort
       ? [` latencies per operation ${allLatencies(totals.latency)}`]
       : []),
   ]
 }
 
-function latenciesOf({min, mean, max, p50, p90, p99, p999}: LatencyStats): string {
+function formatLatencies({min, mean, max, p50, p90, p99, p999}: LatencyStats): string {
   const values = {min, avg: mean, max, P50: p50, P90: p90, P99: p99, 'P99.9': p999}
   return Object.entries(values)
     .map(([name, value]) => ` ~ ${name}: ${micros(value)}`)
@@ -173,7 +173,7 @@ const listed = (values: {[name: string]: number}, write: (value: number) => stri
 const allLatencies = ({min, mean, max, stddev, p50, p90, p99, p999}: LatencyStats): string =>
   listed({min, avg: mean, max, stddev, P50: p50, P90: p90, P99: p99, 'P99.9:': p999}, micros)
 
-function spreadOf(values: number[]): string {
+function formatSpread(values: number[]): string {
   const avg = sum(values) / values.length
   const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
   return listed(
@@ -185,7 +185,7 @@ function spreadOf(values: number[]): string {
 /** The latency between two servers, like in the Go client. */
 function renderBetween({plan, server, receiver = server, runs: [run]}: BenchmarkResult): Text {
   const {latency, messages, rate, lost} = run!
-  const nameOf = ({name, url}: BenchServerFacts) => name || url
+  const labelServer = ({name, url}: BenchServerFacts) => name || url
   const rows: Row[] = [
     ['Pub Server RTT', duration(server.rtt)],
     ['Sub Server RTT', duration(receiver.rtt)],
@@ -199,7 +199,9 @@ function renderBetween({plan, server, receiver = server, runs: [run]}: Benchmark
     ['Maximum Latency', latency && latencyText(latency.max)],
   ]
 
-  const record = renderRecord(`Latency from ${nameOf(server)} to ${nameOf(receiver)}`, [{rows}])
+  const record = renderRecord(`Latency from ${labelServer(server)} to ${labelServer(receiver)}`, [
+    {rows},
+  ])
   return latency ? styled`${record}\n\n${renderDistribution(latency)}` : record
 }
 

@@ -8,7 +8,7 @@ import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {BUCKET_DESCRIPTION, ifFound} from './publish.ts'
 
-const optionsOf = ({storage, replicas, maxBytes}: BucketPlan) => ({
+const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,
   storage,
   replicas,
@@ -17,12 +17,12 @@ const optionsOf = ({storage, replicas, maxBytes}: BucketPlan) => ({
 
 export const setUpPuttingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
   const bucket = context.plan.bucket!
-  return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), optionsOf(bucket)))
+  return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket)))
 }
 
 export const setUpPuttingObjects = (context: SetupContext): Promise<WorkloadSetup> => {
   const bucket = context.plan.bucket!
-  return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, optionsOf(bucket)))
+  return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, toBucketOptions(bucket)))
 }
 
 /** Finds or creates the bucket. An existing one is used unchanged. */
@@ -45,7 +45,7 @@ async function setUpPutting(
 
   const info = found ?? (await createBucket(api, kind, config, announcement))
   if (purge) await purgeStream(api, info.config.name, {}, announcement)
-  return {facts: factsOf(info, 0), stream: info.config}
+  return {facts: collectFacts(info, 0), stream: info.config}
 }
 
 const COMPARED = {
@@ -70,7 +70,7 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
 /**
  * @param values number of keys or objects from `0` up to the first missing name, if a run needs it
  */
-const factsOf = ({config}: StreamInfo, values: number) => ({
+const collectFacts = ({config}: StreamInfo, values: number) => ({
   direct: config.allow_direct === true,
   values,
 })
@@ -101,7 +101,7 @@ async function setUpGetting(
 ): Promise<WorkloadSetup> {
   const info = await bucketInfo(api, kind, plan.bucket!.name)
   const stream = info.config
-  if (plan.messages !== undefined && !plan.warmup) return {facts: factsOf(info, 0), stream}
+  if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), stream}
 
   const present = new Set<string>()
   for await (const subjects of subjectPages(api, stream.name, all)) {
@@ -112,5 +112,5 @@ async function setUpGetting(
   // have gaps.
   let values = 0
   while (present.has(subjectOf(String(values)))) values++
-  return {facts: factsOf(info, values), stream}
+  return {facts: collectFacts(info, values), stream}
 }

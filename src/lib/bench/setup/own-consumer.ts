@@ -42,7 +42,7 @@ export async function setUpOwnConsumer(
   const subscription = connection.subscribe(inbox, {
     callback: (error, request) => void (!error && request.respond()),
   })
-  const config = {...configOf(plan), metadata: {[OWNER]: inbox}}
+  const config = {...createConsumerConfig(plan), metadata: {[OWNER]: inbox}}
 
   const name = await createUnused(context, stream, config)
   if (name !== OWN_CONSUMER) {
@@ -131,7 +131,12 @@ async function create(
 const remove = ({api, announcement}: SetupContext, stream: string, name: string) =>
   ifFound(deleteConsumer(api, stream, name, announcement))
 
-function configOf({consumer, clients, batch = 1, idleTimeout}: BenchmarkSettings): ConsumerConfig {
+function createConsumerConfig({
+  consumer,
+  clients,
+  batch = 1,
+  idleTimeout,
+}: BenchmarkSettings): ConsumerConfig {
   const {acks = 'explicit', filter = []} = consumer!
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
   const ackWait = Math.floor(Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3)))

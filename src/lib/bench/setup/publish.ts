@@ -159,7 +159,7 @@ async function checkAccepts(
   }
   if (!accepts(found.config, plan) && !(await isReached(name, plan, api))) {
     throw new CliError(
-      `stream ${name} does not store ${sampleOf(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
+      `stream ${name} does not store ${getSampleSubject(plan)}; its subjects are ${subjects.join(', ') || 'none'}`,
       {
         exitCode: ExitCode.NoResponders,
         hint: 'publish to one of them, or create another stream with --create --stream NAME',
@@ -187,7 +187,10 @@ async function isReached(
   conditions.set('Nats-Expected-Last-Sequence', String(Number.MAX_SAFE_INTEGER))
 
   try {
-    const answer = await connection.request(sampleOf(plan), '', {headers: conditions, timeout})
+    const answer = await connection.request(getSampleSubject(plan), '', {
+      headers: conditions,
+      timeout,
+    })
     const {error} = answer.json<{error?: {err_code?: number}}>()
     return error !== undefined && error.err_code !== WRONG_STREAM_ERROR
   } catch (error) {
@@ -199,9 +202,9 @@ async function isReached(
 }
 
 const accepts = ({subjects = []}: StreamConfig, plan: BenchmarkSettings): boolean =>
-  matcher(subjects)(sampleOf(plan))
+  matcher(subjects)(getSampleSubject(plan))
 
-const sampleOf = ({subject, subjects}: BenchmarkSettings): string =>
+const getSampleSubject = ({subject, subjects}: BenchmarkSettings): string =>
   subjects === undefined ? subject! : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */

@@ -45,7 +45,7 @@ export async function setUpReading(context: SetupContext): Promise<WorkloadSetup
 /** `js get sync` */
 export async function setUpGetting(context: SetupContext): Promise<WorkloadSetup> {
   const info = await findStream(context)
-  const facts = factsOf(info)
+  const facts = collectFacts(info)
   return {
     facts,
     stream: info.config,
@@ -65,7 +65,7 @@ export type GetFacts = {
   gaps: boolean
 }
 
-function factsOf({config, state}: StreamInfo): GetFacts {
+function collectFacts({config, state}: StreamInfo): GetFacts {
   const first = Number(state.first_seq)
   const last = Number(state.last_seq)
   const messages = Number(state.messages)
@@ -88,7 +88,7 @@ export async function setUpBatchGetting(context: SetupContext): Promise<Workload
   await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
   const info = await findStream(context)
   const {name} = info.config
-  const facts = factsOf(info)
+  const facts = collectFacts(info)
   if (!facts.direct) {
     throw new CliError(`stream ${name} does not allow direct gets`, {
       hint: `nats stream edit ${name} --allow-direct allows them`,

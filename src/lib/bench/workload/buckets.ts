@@ -23,7 +23,7 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
  * @param values their number; a run without a number of messages starts again at `0` after the last
  *   one
  */
-function keysOf(
+function createKeyChooser(
   {plan, client, member}: WorkloadOptions,
   values = Infinity,
 ): (index: number) => number {
@@ -84,7 +84,7 @@ export function putKeys(options: WorkloadOptions): Workload {
 
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
   const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket!.name}.`
-  return forKeys(options, keysOf(options), {
+  return forKeys(options, createKeyChooser(options), {
     create: (key) => ({subject: subject + key, data: body}),
     judge: (frame) => judgeAck(frame, body.length),
   })
@@ -97,7 +97,7 @@ export function getKeys(options: WorkloadOptions): Workload {
   const {direct, values} = facts
   const {name} = plan.bucket!
 
-  return forKeys(options, keysOf(options, values), {
+  return forKeys(options, createKeyChooser(options, values), {
     isInBody: !direct,
     create(key) {
       const subject = `$KV.${name}.${key}`
@@ -141,7 +141,7 @@ export function putObjects(options: WorkloadOptions): Workload {
   // The command has announced the objects of others that are replaced. Threads and agents only get
   // the plan.
   const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
-  return forObjects(options, keysOf(options), async ({signal, tally}, name) => {
+  return forObjects(options, createKeyChooser(options), async ({signal, tally}, name) => {
     const before = await findStored(client.api, bucketName, name)
     await putObject(
       client.api,
@@ -165,13 +165,17 @@ export function putObjects(options: WorkloadOptions): Workload {
 export function getObjects(options: WorkloadOptions): Workload {
   const {plan, client, warn, facts} = options
   const sink = {write() {}, busy: undefined}
-  return forObjects(options, keysOf(options, facts.values), async ({signal, tally}, name) => {
-    const stored = await findMeta(client.api, plan.bucket!.name, name)
-    const size = Number(stored.meta.size)
-    const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
-    await readObject(client.api, stored, sink, {}, {signal, warn, progress})
-    return size
-  })
+  return forObjects(
+    options,
+    createKeyChooser(options, facts.values),
+    async ({signal, tally}, name) => {
+      const stored = await findMeta(client.api, plan.bucket!.name, name)
+      const size = Number(stored.meta.size)
+      const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
+      await readObject(client.api, stored, sink, {}, {signal, warn, progress})
+      return size
+    },
+  )
 }
 
 /**

@@ -54,7 +54,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
     const got = direct ? readDirect(frame) : readStored(frame)
     const isEndless = client.run!.share.count === Infinity
     if ('bytes' in got) {
-      const sequence = hasGaps ? Number(got.message?.seq ?? sequenceOf(frame)) : 0
+      const sequence = hasGaps ? Number(got.message?.seq ?? readSequence(frame)) : 0
       next = sequence >= last && isEndless ? first : sequence + 1
       return got.bytes
     }
@@ -79,7 +79,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
 }
 
 /** The headers of the server follow those of the message. */
-const sequenceOf = ({headers}: Frame): number => {
+const readSequence = ({headers}: Frame): number => {
   const text = headers.toString('latin1')
   return Number(/\d+/.exec(text.slice(text.lastIndexOf('\r\nNats-Sequence: ')))?.[0])
 }

@@ -90,9 +90,9 @@ export async function createBucket(
   )
   if (differing.length === 0) return info
 
-  const flagOf = (field: string) =>
+  const formatFlag = (field: string) =>
     BUCKET_FIELDS[field]?.flag ? `--${BUCKET_FIELDS[field].flag}` : field
-  const names = new Set(differing.map(({field}) => flagOf(field)))
+  const names = new Set(differing.map(({field}) => formatFlag(field)))
   throw new CliError(
     `bucket ${bucket} already exists, with other settings: ${[...names].join(', ')}`,
     {

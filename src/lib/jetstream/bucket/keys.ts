@@ -21,7 +21,7 @@ export type Bucket = {
 }
 
 function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo): Bucket {
-  const {prefix, targetPrefix} = prefixesOf(api, name, info?.config)
+  const {prefix, targetPrefix} = resolvePrefixes(api, name, info?.config)
   return {
     api,
     name,
@@ -53,7 +53,7 @@ export const Bucket = {
  * A mirror stores keys under the subjects of its origin, unless it transforms them. Like the Go
  * client, we publish values to the origin, through the API of its domain or the API prefix in use.
  */
-function prefixesOf(
+function resolvePrefixes(
   api: JetStreamApi,
   name: string,
   config?: StreamConfig,

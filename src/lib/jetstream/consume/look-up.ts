@@ -61,10 +61,10 @@ export function lateError({received, count, timeout, info}: Late): CliError {
     received > 0
       ? `only ${number(received)} of ${number(count)} messages came, and none for ${time}`
       : `no message received within ${time}`
-  return new CliError(message, {exitCode: ExitCode.Timeout, hint: reasonFor(info)})
+  return new CliError(message, {exitCode: ExitCode.Timeout, hint: explainDelay(info)})
 }
 
-function reasonFor(info: Late['info']): string {
+function explainDelay(info: Late['info']): string {
   if (info === 'denied') return 'raise --timeout to wait longer'
   if (info === 'silent') return 'the consumer does not answer either: it may have no leader'
 

@@ -58,14 +58,14 @@ export function readStatus(frame: Frame, requested?: number): PullStatus | undef
   return {
     code,
     description,
-    meaning: isStuck ? 'refused' : meaningOf(code, description),
+    meaning: isStuck ? 'refused' : classifyStatus(code, description),
     missing,
     delivered: count('Nats-Last-Consumer'),
     answerTo: frame.reply || fields.get('Nats-Consumer-Stalled'),
   }
 }
 
-function meaningOf(code: number, description: string): Meaning {
+function classifyStatus(code: number, description: string): Meaning {
   if (code === 100) return 'alive'
   if (code === 404 || code === 408) return 'expired'
   if (code === OTHER_PINNED) return 'complete'

@@ -101,7 +101,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.inbox = `${inboxPrefix(connection)}.${nuid.next()}.`
 
     const subscription = tapSubscription(connection, `${this.inbox}*`, {
-      message: (frame) => this.answered(numberOf(frame, this.inbox.length), frame),
+      message: (frame) => this.answered(readReplyNumber(frame, this.inbox.length), frame),
       chunk: () => this.wake(),
       error: (thrown) => (isRefusal(thrown) ? this.denied(thrown) : this.condition.fail(thrown)),
     })
@@ -330,7 +330,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 const ZERO = 48
 
 /** The number behind the prefix of a reply subject, or 0, which no message has. */
-function numberOf({chunk, subjectStart, subjectEnd}: Frame, prefix: number): number {
+function readReplyNumber({chunk, subjectStart, subjectEnd}: Frame, prefix: number): number {
   let number = 0
   for (let i = subjectStart + prefix; i < subjectEnd; i++) {
     const digit = chunk[i]! - ZERO

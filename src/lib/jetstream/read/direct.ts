@@ -86,7 +86,7 @@ export async function readDirect(
     lastResponse = performance.now()
     responses++
     const answer = readDirectMessage(frame)
-    if (!answer) return endBatch(outcomeOf(frame, stream))
+    if (!answer) return endBatch(readOutcome(frame, stream))
 
     if (answer.previous !== previous) {
       // The rest of this batch is ignored.
@@ -196,7 +196,7 @@ function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
  *
  * @throws CliError if the stream refuses the request
  */
-function outcomeOf(frame: Frame, stream: string): Outcome {
+function readOutcome(frame: Frame, stream: string): Outcome {
   const {code = 0, description = 'it makes no sense'} = readStatus(frame) ?? {}
   const pending = Number(
     /^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0,

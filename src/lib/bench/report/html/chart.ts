@@ -43,7 +43,7 @@ const TIP_LINE = 17
 /** With more lines, the colours repeat with dashes. */
 export const COLORS = 8
 
-const colorOf = (color: number) => `c${color % COLORS}`
+const getColorClass = (color: number) => `c${color % COLORS}`
 
 export function drawChart(chart: Chart, {width, height}: Size): Markup {
   const {id, x, y, lines, goal, tips = []} = chart
@@ -92,9 +92,9 @@ function drawLine(
   const path = moves.join('')
   const area =
     filled &&
-    html`<path class="area ${colorOf(color)}" d="${path}V${bottom}H${px(left(points[0]![0]))}Z"/>`
+    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(points[0]![0]))}Z"/>`
   const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}`
-  return html`${area}<path class="line ${colorOf(color)}${style}" d="${path}"/>`
+  return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
 
 function drawGoal(
@@ -118,7 +118,7 @@ function drawTip(
   const middle = (start + end) / 2
   const box = middle + 12 + TIP_WIDTH > width ? middle - 12 - TIP_WIDTH : middle + 12
   const dot = (color: number, x: number, y: number) =>
-    html`<circle class="dot ${colorOf(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
+    html`<circle class="dot ${getColorClass(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
 
   const rows = values.map(({label, value, color}, i) => {
     const y = MARGIN.top + 38 + i * TIP_LINE

@@ -37,9 +37,9 @@ const PLACES = 80
 type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
 
 /** The lines of all runs. Those with the median rate are drawn over the others. */
-const curvesOf = (
+const createCurves = (
   shown: Shown[],
-  pointsOf: (run: Run) => Point[],
+  getPoints: (run: Run) => Point[],
   read: (points: Point[]) => Curve['read'],
 ): Curve[] =>
   shown.flatMap(({result, label, color}) => {
@@ -48,15 +48,15 @@ const curvesOf = (
     const runLabel = result.runs.length > 1 ? 'median run' : ''
     const name = shown.length > 1 ? label : runLabel
     return runs.flatMap((run) => {
-      const points = pointsOf(run)
+      const points = getPoints(run)
       return points.length > 1
         ? {points, color, faint: run !== median, label: name, read: read(points)}
         : []
     })
   })
 
-const xOf = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
-const yOf = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
+const listXValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
+const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
 
 type Diagram = Omit<Chart, 'x' | 'y' | 'lines' | 'tips'> & {
   curves: Curve[]
@@ -90,14 +90,14 @@ function drawBoth({id, curves, axes, edges, middle, titleAt, format, ...chart}: 
 export function rateChart(shown: Shown[]): Markup | undefined {
   const readAt = (points: Point[]) => (x: number) =>
     x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
-  const curves = curvesOf(shown, listRates, readAt).map(
+  const curves = createCurves(shown, listRates, readAt).map(
     (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
   )
   if (curves.length === 0) return undefined
 
-  const seconds = largest(xOf(curves))
+  const seconds = largest(listXValues(curves))
   const target = shown.length === 1 ? shown[0]!.result.plan.rate : undefined
-  const max = 1.02 * largest(yOf(curves), target)
+  const max = 1.02 * largest(listYValues(curves), target)
   return drawBoth({
     id: 'rate',
     title: 'Messages per second over time',
@@ -141,16 +141,16 @@ export function listRates({timeline, seconds}: Run): Point[] {
 
 /** Latency by percentile; undefined if no latencies were measured. */
 export function latencyChart(shown: Shown[]): Markup | undefined {
-  const curves = curvesOf(
+  const curves = createCurves(
     shown,
     (run) => (run.latency ? percentilePoints(run.latency) : []),
     interpolate,
   )
   if (curves.length === 0) return undefined
 
-  const min = smallest(yOf(curves))
-  const max = largest(yOf(curves))
-  const end = largest(xOf(curves))
+  const min = smallest(listYValues(curves))
+  const max = largest(listYValues(curves))
+  const end = largest(listXValues(curves))
   const descriptions = shown.flatMap(({label, result}) => {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []

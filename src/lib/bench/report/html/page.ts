@@ -37,7 +37,7 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
 <header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(results[0]!.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
-${warningsCard(warnings ?? warningsOf(shown))}
+${warningsCard(warnings ?? collectWarnings(shown))}
 ${only ? headline(only) : resultsCard(shown)}
 ${charts(shown)}
 ${shown.map((entry) => details(entry, results.length > 1))}
@@ -58,7 +58,7 @@ function resultsCard(shown: Shown[]): Markup {
 const download = (results: BenchmarkResult[]) =>
   Buffer.from(`${toJson(results.length === 1 ? results[0] : results, 2)}\n`).toString('base64')
 
-const warningsOf = (shown: Shown[]): string[] =>
+const collectWarnings = (shown: Shown[]): string[] =>
   shown.flatMap(({result, label}) => {
     const prefix = shown.length > 1 ? `${label}: ` : ''
     const lost = (result.agents ?? []).flatMap(({host, lost}) =>

@@ -104,7 +104,7 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
     ...columns.map((name) => formatCell(name, figure(name).of(totals))),
   ]
 
-  const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...headsOf(columns)]
+  const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...listHeads(columns)]
   const rows = run.clients
     .slice(0, MAX_CLIENTS)
     .map((client) => row(client.client, client.role, client.agent, client))
@@ -231,7 +231,7 @@ const table = (caption: string, head: string[], rows: Cells[], hasTotal = false)
       html`<tr class="${hasTotal && i === rows.length - 1 ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,
   )}</tbody></table></div>`
 
-const headsOf = (columns: FigureName[]) => columns.map((name) => figure(name).head)
+const listHeads = (columns: FigureName[]) => columns.map((name) => figure(name).head)
 
 export function resultTable(shown: Shown[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
@@ -250,7 +250,7 @@ export function resultTable(shown: Shown[]): Markup {
       return html`${formatCell(name, value)}${ratio}`
     }),
   ])
-  return table('Results', ['Result', ...headsOf(columns)], rows)
+  return table('Results', ['Result', ...listHeads(columns)], rows)
 }
 
 export function runTable(result: BenchmarkResult): Markup {
@@ -258,14 +258,14 @@ export function runTable(result: BenchmarkResult): Markup {
   const median = medianRun(result)?.index
   const cells = (one: BenchmarkResult) =>
     columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
-  const nameOf = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
+  const labelRun = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
   const rows = result.runs.map(
-    (run: Run, i): Cells => [nameOf(i), seconds(run), ...cells({...result, runs: [run]})],
+    (run: Run, i): Cells => [labelRun(i), seconds(run), ...cells({...result, runs: [run]})],
   )
 
   return table(
     'Runs',
-    ['Run', 'Seconds', ...headsOf(columns)],
+    ['Run', 'Seconds', ...listHeads(columns)],
     [...rows, ['All', '', ...cells(result)]],
     true,
   )
