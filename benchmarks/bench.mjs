@@ -40,10 +40,15 @@ for (const one of chosen) {
 }
 await close()
 
+function checkGoal({ratio, rate}, own, base) {
+  if (ratio) return {goal: `${ratio}x`, reached: own / base >= ratio}
+  if (rate) return {goal: human(rate), reached: own >= rate}
+  return {goal: '', reached: true}
+}
+
 function show({name, ratio, rate, reference}, {nats, bare}) {
   const [own, base] = [nats, bare].map((results) => median(results.map((result) => result.rate)))
-  const goal = ratio ? `${ratio}x` : rate ? human(rate) : ''
-  const reached = ratio ? own / base >= ratio : rate ? own >= rate : true
+  const {goal, reached} = checkGoal({ratio, rate}, own, base)
   console.log(
     line([
       name,
@@ -86,10 +91,10 @@ function costs(results) {
         who === 'others' ? '' : ` ${nanoseconds(user / rate)}+${nanoseconds(kernel / rate)} ns`
       return `${who}${cost} (${percent(user + kernel)} %)`
     })
-  return `${text.join(', ')}: ${limitOf(shares)}`
+  return `${text.join(', ')}: ${describeLimit(shares)}`
 }
 
-function limitOf([client, server, beside, others]) {
+function describeLimit([client, server, beside, others]) {
   const sum = (...of) => of.reduce((total, {user, kernel}) => total + user + kernel, 0)
   if (sum(others) > OTHERS) return 'other work had a part of the machine'
   if (sum(client) > AT_WORK) {

@@ -43,7 +43,7 @@ const TIP_LINE = 17
 /** With more lines, the colours repeat with dashes. */
 export const COLORS = 8
 
-const colorOf = (color: number) => `c${color % COLORS}`
+const getColorClass = (color: number) => `c${color % COLORS}`
 
 export function drawChart(chart: Chart, {width, height}: Size): Markup {
   const {id, x, y, lines, goal, tips = []} = chart
@@ -92,9 +92,9 @@ function drawLine(
   const path = moves.join('')
   const area =
     filled &&
-    html`<path class="area ${colorOf(color)}" d="${path}V${bottom}H${px(left(points[0]![0]))}Z"/>`
+    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(points[0]![0]))}Z"/>`
   const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}`
-  return html`${area}<path class="line ${colorOf(color)}${style}" d="${path}"/>`
+  return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
 
 function drawGoal(
@@ -118,7 +118,7 @@ function drawTip(
   const middle = (start + end) / 2
   const box = middle + 12 + TIP_WIDTH > width ? middle - 12 - TIP_WIDTH : middle + 12
   const dot = (color: number, x: number, y: number) =>
-    html`<circle class="dot ${colorOf(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
+    html`<circle class="dot ${getColorClass(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
 
   const rows = values.map(({label, value, color}, i) => {
     const y = MARGIN.top + 38 + i * TIP_LINE
@@ -220,10 +220,15 @@ export function percentileAxis(largest: number): ChartAxis {
   }
 }
 
+const MAGNITUDES: [size: number, unit: string][] = [
+  [1e9, 'G'],
+  [1e6, 'M'],
+  [1e3, 'k'],
+]
+
 /** A number with up to three digits: `5.87M`, `120k`, `48`. */
 export function short(value: number): string {
-  const [size, unit] =
-    value >= 1e9 ? [1e9, 'G'] : value >= 1e6 ? [1e6, 'M'] : value >= 1e3 ? [1e3, 'k'] : [1, '']
+  const [size, unit] = MAGNITUDES.find(([least]) => value >= least) ?? [1, '']
   const amount = value / size
   return amount >= 1000
     ? number(Math.round(amount)) + unit
