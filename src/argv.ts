@@ -8,7 +8,7 @@ import {
   shownFlag,
   words,
 } from './lib/base/flag-words.ts'
-import {quote} from './lib/base/secrets.ts'
+import {quote} from './lib/base/text.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {

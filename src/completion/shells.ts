@@ -1,7 +1,6 @@
 import {basename, join} from 'node:path'
 import {UsageError} from '../lib/base/errors.ts'
-import {quote} from '../lib/base/secrets.ts'
-import {shellWord} from '../lib/connection/context/context.ts'
+import {quote, quoteForShell} from '../lib/base/text.ts'
 
 /** A word that can be completed at the cursor, with a short description. */
 export type Candidate = {value: string; about?: string}
@@ -58,7 +57,7 @@ export const bash: ShellName = {
       'completions',
       'nats',
     )
-    const next = `Open a new shell to use it. Without the package bash-completion, add to ~/.bashrc: source ${shellWord(file)}`
+    const next = `Open a new shell to use it. Without the package bash-completion, add to ~/.bashrc: source ${quoteForShell(file)}`
     return {file, next}
   },
   read([breaks = '', line = '']) {
@@ -180,7 +179,7 @@ const zsh: ShellName = {
   script: zshScript,
   place({data}) {
     const folder = join(data, 'zsh', 'site-functions')
-    const next = `Add to ~/.zshrc, before the line with compinit: fpath=(${shellWord(folder)} $fpath)`
+    const next = `Add to ~/.zshrc, before the line with compinit: fpath=(${quoteForShell(folder)} $fpath)`
     return {file: join(folder, '_nats'), next}
   },
   read: (words) => ({

@@ -9,8 +9,9 @@ import {serverConfig, untrustedAccounts} from '../../lib/auth/server-config.ts'
 import {credsFile, listAccounts, readAccount, readOperator, readUser} from '../../lib/auth/store.ts'
 import {NO_LIMITS} from '../../lib/auth/user-limits.ts'
 import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {quoteForShell} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {checkName, emptyContext, shellWord} from '../../lib/connection/context/context.ts'
+import {checkName, emptyContext} from '../../lib/connection/context/context.ts'
 import {contextExists, readContext, updateContext} from '../../lib/connection/context/store.ts'
 import {Args, examples, Flags, override, text, withFallbacks} from '../../lib/flags/flags.ts'
 import {type Row, renderRecord} from '../../lib/output/record.ts'
@@ -146,9 +147,9 @@ export default class AuthInit extends NatsCommand {
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${shellWord(output)}, or to try it: nats server run --operator ${shellWord(name)}`,
+      `start a server with it: nats-server -c ${quoteForShell(output)}, or to try it: nats server run --operator ${quoteForShell(name)}`,
     )
-    this.notice(`then log in: nats rtt --context ${shellWord(name)}`)
+    this.notice(`then log in: nats rtt --context ${quoteForShell(name)}`)
 
     return {
       operator: name,

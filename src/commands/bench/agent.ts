@@ -1,6 +1,6 @@
 import {hostname} from 'node:os'
 import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import type {AgentEvent} from '../../lib/bench/agent/agent.ts'
 import {limitFlags} from '../../lib/bench/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'

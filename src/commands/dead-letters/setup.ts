@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {quoteForShell} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {shellWord} from '../../lib/connection/context/context.ts'
 import {count, durationLimit, examples, sizeLimit, withFallbacks} from '../../lib/flags/flags.ts'
 import {ApiError} from '../../lib/jetstream/api.ts'
 import {newStream} from '../../lib/jetstream/config/stream-fields.ts'
@@ -121,7 +121,7 @@ function checkStore(store: StreamInfo): void {
       `stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`,
       {
         exitCode,
-        hint: `remove the limit: nats stream edit ${shellWord(name)} --max-msgs-per-subject=-1`,
+        hint: `remove the limit: nats stream edit ${quoteForShell(name)} --max-msgs-per-subject=-1`,
       },
     )
   }
@@ -130,5 +130,5 @@ function checkStore(store: StreamInfo): void {
 /** The command that adds subjects to a stream. They replace those that they cover. */
 function editLine({config: {name, subjects = []}}: StreamInfo, added: string[]): string {
   const others = subjects.filter((subject) => !added.some((all) => covers(all, subject)))
-  return `nats stream edit ${shellWord(name)} --subjects '${[...others, ...added].join(',')}'`
+  return `nats stream edit ${quoteForShell(name)} --subjects '${[...others, ...added].join(',')}'`
 }

@@ -2,7 +2,7 @@ import {existsSync, statSync} from 'node:fs'
 import {LineCounter, stringify} from 'yaml'
 import {CliError} from '../../lib/base/errors.ts'
 import {largest} from '../../lib/base/integers.ts'
-import {toJson} from '../../lib/base/json.ts'
+import {isObject, toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {
   type ErrorCode,
@@ -13,7 +13,6 @@ import {
 } from '../../lib/error-codes/table.ts'
 import {Args, countArg, examples} from '../../lib/flags/flags.ts'
 import {parseYaml} from '../../lib/formats/yaml.ts'
-import {isObject} from '../../lib/jetstream/api.ts'
 import {replaceFile} from '../../lib/os/files.ts'
 import {editText} from '../../lib/output/programs.ts'
 import {conform} from '../../lib/system/conform.ts'

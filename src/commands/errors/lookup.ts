@@ -1,6 +1,6 @@
 import {NotFoundError} from '../../lib/base/errors.ts'
 import {nearest} from '../../lib/base/flag-words.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {errorsFlag, readErrorCodes} from '../../lib/error-codes/table.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'

@@ -1,5 +1,5 @@
 import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/error-codes/table.ts'
 import {Args, examples, Flags, readPattern} from '../../lib/flags/flags.ts'

@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, Flags, filterFlag} from '../../lib/flags/flags.ts'
 import {writeOwnFile} from '../../lib/os/files.ts'

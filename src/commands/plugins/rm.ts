@@ -1,6 +1,6 @@
 import {rmSync} from 'node:fs'
 import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, confirmation} from '../../lib/flags/flags.ts'
 import {allPlugins, registrationFile} from '../../lib/plugins/find.ts'

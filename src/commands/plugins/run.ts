@@ -1,5 +1,5 @@
 import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, mayBeEmpty} from '../../lib/flags/flags.ts'
 import {RunsPlugin} from '../../lib/plugins/command.ts'

@@ -1,6 +1,6 @@
 import {stringify} from 'yaml'
 import {NotFoundError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {findType, loadSchema, suggestType} from '../../lib/schema/types.ts'

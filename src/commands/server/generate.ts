@@ -2,9 +2,8 @@ import {constants, existsSync} from 'node:fs'
 import {access} from 'node:fs/promises'
 import {join} from 'node:path'
 import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote, quoteForShell} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {shellWord} from '../../lib/connection/context/context.ts'
 import {
   Args,
   examples,
@@ -99,11 +98,11 @@ export default class ServerGenerate extends NatsCommand {
 
     this.log(`Wrote to ${folder}: ${Object.keys(files).join(', ')}`)
     this.notice(
-      `start each server: cd ${shellWord(folder)} && nats-server -c ${servers[0]!.name}.conf`,
+      `start each server: cd ${quoteForShell(folder)} && nats-server -c ${servers[0]!.name}.conf`,
     )
 
     if ('app.json' in files) {
-      this.notice(`then try: nats rtt --context ${shellWord(join(folder, 'app.json'))}`)
+      this.notice(`then try: nats rtt --context ${quoteForShell(join(folder, 'app.json'))}`)
     }
 
     return {template, folder, files: Object.keys(files)}

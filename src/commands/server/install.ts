@@ -1,5 +1,5 @@
 import {UsageError} from '../../lib/base/errors.ts'
-import {quote} from '../../lib/base/secrets.ts'
+import {quote} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {resolveTimeout} from '../../lib/connection/settings.ts'
 import {examples, Flags, text} from '../../lib/flags/flags.ts'

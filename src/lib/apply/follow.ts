@@ -1,7 +1,7 @@
 import {CliError, describeError, ExitCode, UsageError} from '../base/errors.ts'
+import {quoteForShell} from '../base/text.ts'
 import {delay} from '../base/timer.ts'
 import {closeConnection, openConnection} from '../connection/connect.ts'
-import {shellWord} from '../connection/context/context.ts'
 import type {Settings} from '../connection/settings.ts'
 import {createApi} from '../jetstream/api.ts'
 import {Announcement} from '../jetstream/loss/announcement.ts'
@@ -162,7 +162,7 @@ export class FollowedFiles {
 
   private command(url: string): string {
     const files = this.paths.flatMap((path) => ['-f', path])
-    return ['nats', 'apply', ...files, '--recreate', '--server', url].map(shellWord).join(' ')
+    return ['nats', 'apply', ...files, '--recreate', '--server', url].map(quoteForShell).join(' ')
   }
 }
 

@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {duration, Flags, type Given, limit, sizeLimit} from '../flags/flags.ts'
 import {bytes, number} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'

@@ -1,7 +1,7 @@
 import {rmSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {checkName} from '../connection/context/context.ts'
 import {readIfExists, writeOwnFile} from '../os/files.ts'
 import {changing, refuseTaken, resigned} from './change.ts'

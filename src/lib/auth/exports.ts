@@ -1,5 +1,5 @@
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {Args, count, Flags, type Given, mayBeEmpty} from '../flags/flags.ts'
 import {checkSubject, overlap} from '../message/subject.ts'
 import {type Row, renderRecord} from '../output/record.ts'

@@ -1,8 +1,8 @@
 import {createHash} from 'node:crypto'
 import {fromPublic, type KeyPair} from '@nats-io/nkeys'
 import {CliError} from '../base/errors.ts'
-import {toJson} from '../base/json.ts'
-import {isObject, type Json, tryJson} from '../jetstream/api.ts'
+import {isObject, toJson} from '../base/json.ts'
+import {type Json, tryJson} from '../jetstream/api.ts'
 import type {Claims, Import, Type} from './claims.ts'
 import {kindOfKey} from './nkeys.ts'
 

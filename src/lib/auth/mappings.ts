@@ -1,5 +1,5 @@
 import {NotFoundError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {Args} from '../flags/flags.ts'
 import {subjectMapping} from '../message/subject-mapping.ts'
 import {askText} from '../output/ask.ts'

@@ -1,6 +1,6 @@
 import {isIP} from 'node:net'
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {Flags, filterFlag, type Given, limit, repeatable, sizeLimit} from '../flags/flags.ts'
 import {checkSubject} from '../message/subject.ts'
 import type {Row, Section} from '../output/record.ts'

@@ -1,4 +1,5 @@
-import {cut, maskSecrets, quote} from './secrets.ts'
+import {maskSecrets} from './secrets.ts'
+import {cut, quote} from './text.ts'
 
 /** Exit codes, as listed in docs/output.md. */
 export const ExitCode = {

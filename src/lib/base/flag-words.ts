@@ -1,4 +1,5 @@
-import {cut, isSecretName} from './secrets.ts'
+import {isSecretName} from './secrets.ts'
+import {cut} from './text.ts'
 
 /** The parts of a flag's declaration that are needed to skip it. */
 export type FlagShape = {

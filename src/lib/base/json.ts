@@ -43,3 +43,7 @@ export function toJson(value: unknown, indent?: number): string {
     return stringify(value, undefined, indent)!
   }
 }
+
+export function isObject(value: unknown): value is {[field: string]: unknown} {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -1,8 +1,5 @@
 export const MASK = '***'
 
-/** Longer values are shortened in errors. */
-const SHOWN = 100
-
 /** Patterns of secrets. They are bounded so that long texts are searched in linear time. */
 const SECRETS: [RegExp, string][] = [
   [/-----BEGIN.*?(?:-----END[^-]*-+|$)/gs, MASK],
@@ -73,13 +70,6 @@ export function maskUrls(urls: string): string {
   })
   return maskSecrets(masked.join(','))
 }
-
-export function cut(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length)}…` : text
-}
-
-/** Quotes a value of the user for an error: on one line, shortened and without secrets. */
-export const quote = (value: string): string => JSON.stringify(cut(maskSecrets(value), SHOWN))
 
 /**
  * Whether a value given as a file name may be a secret, even a damaged one: it has several lines or

@@ -1,7 +1,7 @@
 import {UsageError} from '../base/errors.ts'
 import {type FlagShape, flagTable, flagWord} from '../base/flag-words.ts'
+import {quoteForShell} from '../base/text.ts'
 import {NatsCommand} from '../command.ts'
-import {shellWord} from '../connection/context/context.ts'
 import {globalFlags} from '../flags/flags.ts'
 import type {Announcement, LossFlags} from '../jetstream/loss/announcement.ts'
 import {counted, duration, number} from '../output/human.ts'
@@ -169,7 +169,7 @@ export function commandLine(
     const word = argv[i]!
     const {written, attached} = flagWord(word)
     const flag = table.get(written)
-    if (!flag) words.push(shellWord(word))
+    if (!flag) words.push(quoteForShell(word))
     else if (flag.type === 'option' && !attached) i++
   }
 

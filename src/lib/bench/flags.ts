@@ -1,6 +1,6 @@
 import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {parseBytes, parseCount, parseDecimal} from '../base/units.ts'
 import {
   Args,

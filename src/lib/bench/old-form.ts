@@ -1,8 +1,7 @@
 import {UsageError} from '../base/errors.ts'
 import {type FlagShape, flagTable, flagWord, nearest, shownFlag} from '../base/flag-words.ts'
-import {quote} from '../base/secrets.ts'
+import {quote, quoteForShell} from '../base/text.ts'
 import {parseBytes} from '../base/units.ts'
-import {shellWord} from '../connection/context/context.ts'
 import type {BenchKindName} from './kinds/index.ts'
 import {STAMP_BYTES} from './plan.ts'
 
@@ -177,7 +176,7 @@ export function translateOldForm(
   return {
     argv: [...leading, ...line, ...passed, ...timeout],
     notes: [
-      `this form is deprecated; running: nats ${line.map(shellWord).join(' ')}`,
+      `this form is deprecated; running: nats ${line.map(quoteForShell).join(' ')}`,
       ...raised,
       ...(unused.length > 0 ? [`ignored: ${unused.join(', ')}`] : []),
     ],
@@ -252,7 +251,7 @@ function checkCombination(subject: string, given: Given): void {
   if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
     throw new UsageError(
       'requesters and responders need separate commands',
-      `nats bench service serve ${shellWord(subject)} and nats bench service request ${shellWord(subject)}`,
+      `nats bench service serve ${quoteForShell(subject)} and nats bench service request ${quoteForShell(subject)}`,
     )
   }
 }

@@ -1,5 +1,5 @@
+import {quoteForShell} from '../base/text.ts'
 import type {Decoder} from '../codecs/decoder.ts'
-import {shellWord} from '../connection/context/context.ts'
 import {type Letter, readLetters} from '../dead-letters/letters.ts'
 import {readMessages} from '../dead-letters/messages.ts'
 import {type LetterSummary, toLetterSummary} from '../dead-letters/record.ts'
@@ -33,7 +33,7 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
     },
     item: (letter) => {
       const {id, given_up, stream, consumer, sequence, deliveries, subject, problem = ''} = letter
-      const from = `--store=${shellWord(store)}`
+      const from = `--store=${quoteForShell(store)}`
       const actions: KeyAction[] = [
         {key: 'y', line: `dead-letters replay ${id} ${from}`},
         {key: 'd', line: `dead-letters drop ${id} ${from}`},

@@ -1,4 +1,4 @@
-import {shellWord} from '../connection/context/context.ts'
+import {quoteForShell} from '../base/text.ts'
 import type {Severity} from '../output/findings.ts'
 import type {Styles, Text} from '../output/sanitize.ts'
 
@@ -36,7 +36,7 @@ export const formatCommandLine = (command: string, ...names: string[]): string =
   [
     command,
     ...(names.some((name) => name.startsWith('-')) ? ['--'] : []),
-    ...names.map(shellWord),
+    ...names.map(quoteForShell),
   ].join(' ')
 
 /** A key that asks for a text. */

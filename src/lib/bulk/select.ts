@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import {mapConcurrently} from '../base/concurrent.ts'
 import {NotFoundError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {Args} from '../flags/flags.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../jetstream/consumers.ts'

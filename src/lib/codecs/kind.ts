@@ -1,5 +1,5 @@
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import type {HeaderList} from '../message/headers.ts'
 
 export type FormatName = 'json' | 'msgpack' | 'cbor' | 'protobuf' | 'avro'

@@ -1,6 +1,6 @@
 import {resolve} from 'node:path'
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {checkSubject} from '../message/subject.ts'
 

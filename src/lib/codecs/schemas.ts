@@ -1,6 +1,6 @@
 import {readdirSync} from 'node:fs'
 import {CliError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import type {HeaderList} from '../message/headers.ts'
 import {matcher} from '../message/subject.ts'
 import {statIfExists} from '../os/files.ts'

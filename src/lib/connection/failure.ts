@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {goDuration} from '../output/human.ts'
 import {ServerFault} from '../wire/fault.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'

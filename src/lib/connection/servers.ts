@@ -1,6 +1,7 @@
 import {isIPv6} from 'node:net'
 import {UsageError} from '../base/errors.ts'
-import {MASK, maskUrls, quote} from '../base/secrets.ts'
+import {MASK, maskUrls} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}

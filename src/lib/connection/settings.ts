@@ -1,5 +1,6 @@
 import {UsageError} from '../base/errors.ts'
-import {maskUrls, quote} from '../base/secrets.ts'
+import {maskUrls} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {MAX_TIMER_MS} from '../base/timer.ts'
 import {parseDuration} from '../base/units.ts'
 import type {Server, SocksProxy} from '../wire/server.ts'

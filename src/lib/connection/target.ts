@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../base/errors.ts'
+import {quoteForShell} from '../base/text.ts'
 import {formatAddress} from '../wire/server.ts'
-import {shellWord} from './context/context.ts'
 import type {SavedContext} from './context/store.ts'
 import {parseServers} from './servers.ts'
 import type {Setting, Settings} from './settings.ts'
@@ -54,7 +54,7 @@ export function refuseIfReadOnly({readOnly}: Settings, action: string): void {
 
   const exitCode = ExitCode.Auth
   if (readOnly.from === 'context') {
-    const unlock = `nats context add ${shellWord(readOnly.name)} --no-read-only`
+    const unlock = `nats context add ${quoteForShell(readOnly.name)} --no-read-only`
     const hint = `use another context, or allow changes: ${unlock}`
     throw new CliError(`context "${readOnly.name}" is read-only, and ${action}`, {exitCode, hint})
   }

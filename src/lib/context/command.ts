@@ -1,6 +1,6 @@
 import {resolve} from 'node:path'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {parseDecode} from '../codecs/kind.ts'
 import {resolveSchemaFlag} from '../codecs/schema-flag.ts'
 import {NatsCommand} from '../command.ts'

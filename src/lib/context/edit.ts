@@ -1,6 +1,6 @@
 import {isMap, isScalar, LineCounter, type Scalar, stringify} from 'yaml'
 import {CliError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {parseDecode} from '../codecs/kind.ts'
 import {type Context, contextKeys, emptyContext} from '../connection/context/context.ts'
 import {readContext, updateContext} from '../connection/context/store.ts'

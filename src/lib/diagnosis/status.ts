@@ -3,7 +3,7 @@ import {type Integer, readInteger} from '../base/integers.ts'
 import {duration as durationFlag, limit, valueFlag} from '../flags/flags.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {SourceState} from '../jetstream/streams.ts'
-import {counted, duration, number} from '../output/human.ts'
+import {counted, duration, number, shortList} from '../output/human.ts'
 
 export type Level = 'ok' | 'warning' | 'critical' | 'unknown'
 
@@ -86,11 +86,8 @@ export function expectCount(
 const MAX_NAMES = 5
 
 /** The first five names, and the number of others. */
-export function shortList(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES
-  return [...names.slice(0, MAX_NAMES), ...(more > 0 ? [`and ${number(more)} more`] : [])].join(
-    ', ',
-  )
+export function formatNames(names: readonly string[]): string {
+  return shortList(names, MAX_NAMES).join(', ')
 }
 
 /** The state of a replica, mirror or source, compared with its leader or origin. */
@@ -144,7 +141,9 @@ export function checkFollowers(
     show: (follower: Follower) => string,
   ): CheckStatus[] => {
     if (wrong.length > 0) {
-      return [demand(false, `${counted(wrong.length, noun)} ${how}: ${shortList(wrong.map(show))}`)]
+      return [
+        demand(false, `${counted(wrong.length, noun)} ${how}: ${formatNames(wrong.map(show))}`),
+      ]
     }
     return isAllWell ? [demand(true, `${noun}s are ${good}`)] : []
   }

@@ -1,6 +1,7 @@
 import {allInOrder} from '../base/concurrent.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
-import {isObject, type Json} from '../jetstream/api.ts'
+import {isObject} from '../base/json.ts'
+import type {Json} from '../jetstream/api.ts'
 import {type ConsumerInfo, readConsumer} from '../jetstream/consumers.ts'
 import {effectOfLimits} from '../jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../jetstream/streams.ts'

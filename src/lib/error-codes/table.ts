@@ -1,5 +1,5 @@
 import {CliError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {filterFlag} from '../flags/flags.ts'
 import {parseDocument} from '../formats/json-file.ts'
 import {readNamedFile} from '../os/files.ts'

@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
-import {toJson} from '../base/json.ts'
-import {isObject, type Json, tryJson} from '../jetstream/api.ts'
+import {isObject, toJson} from '../base/json.ts'
+import {type Json, tryJson} from '../jetstream/api.ts'
 import {clock, dateTime} from '../output/human.ts'
 import {renderRecord, type Section} from '../output/record.ts'
 import {type Styles, styled, styles, type Text} from '../output/sanitize.ts'

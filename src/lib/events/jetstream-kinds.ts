@@ -1,5 +1,6 @@
 import type {Integer} from '../base/integers.ts'
-import {isObject, tryJson} from '../jetstream/api.ts'
+import {isObject} from '../base/json.ts'
+import {tryJson} from '../jetstream/api.ts'
 import {peerState} from '../jetstream/cluster-info.ts'
 import {bytes, counted, duration, localTime, number, span} from '../output/human.ts'
 import {conform} from '../system/conform.ts'

@@ -3,7 +3,7 @@ import {custom as customArg} from '@oclif/core/args'
 import {boolean, custom, string} from '@oclif/core/flags'
 import {UsageError} from '../base/errors.ts'
 import {type Integer, MAX_INT64, MAX_UINT64} from '../base/integers.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {parseBytes, parseCount, parseDuration, parseNanoseconds} from '../base/units.ts'
 
 export * as Args from '@oclif/core/args'

@@ -7,7 +7,8 @@ import {
   nearest,
   shownFlag,
 } from '../base/flag-words.ts'
-import {cut, hasSecret, MASK, maskSecrets, quote} from '../base/secrets.ts'
+import {hasSecret, MASK, maskSecrets} from '../base/secrets.ts'
+import {cut, quote} from '../base/text.ts'
 
 type ParseError = Error & {oclif?: unknown; args?: (string | {name: string})[]; flags?: string[]}
 

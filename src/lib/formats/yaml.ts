@@ -15,7 +15,7 @@ import {
 } from 'yaml'
 import {UsageError} from '../base/errors.ts'
 import {nearest} from '../base/flag-words.ts'
-import {quote} from '../base/secrets.ts'
+import {joinWithAnd, quote} from '../base/text.ts'
 import {MAX_DEPTH} from './json-file.ts'
 import {replaceAliases} from './yaml-aliases.ts'
 
@@ -326,7 +326,7 @@ export class YamlDocument {
     const near = nearest(text, [...known])
     this.fault(
       value.at,
-      `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${list(known)}`}`,
+      `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${joinWithAnd(known)}`}`,
     )
     return undefined
   }
@@ -341,7 +341,7 @@ export class YamlDocument {
     entries: Map<string, YamlEntry>,
     known: readonly string[],
     what: string,
-    others = list(known),
+    others = joinWithAnd(known),
   ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
@@ -383,10 +383,6 @@ function isJson(text: string): boolean {
 type Parsed = Document.Parsed | Document.Parsed[]
 
 const isEmpty = (node: Node | null) => node === null || (isScalar(node) && node.value === '')
-
-/** Joins names: `a, b and c`. */
-export const list = (names: readonly string[]): string =>
-  names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 
 /** The parts of a flag's declaration that are needed to read its value from a file. */
 export type YamlFlag = {
@@ -433,7 +429,7 @@ async function oneValue(
   }
 
   if (flag.options && !flag.options.includes(text)) {
-    document.fault(at, `${key}: ${quote(text)} is none of ${list(flag.options)}`)
+    document.fault(at, `${key}: ${quote(text)} is none of ${joinWithAnd(flag.options)}`)
     return undefined
   }
 

@@ -1,7 +1,7 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
-import {parseJson, toJson} from '../base/json.ts'
-import {quote} from '../base/secrets.ts'
+import {isObject, parseJson, toJson} from '../base/json.ts'
+import {quote} from '../base/text.ts'
 import {delay} from '../base/timer.ts'
 import type {Settings} from '../connection/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '../message/subject.ts'
@@ -229,10 +229,6 @@ export function tryJson(text: string): unknown {
   } catch {
     return undefined
   }
-}
-
-export function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** Server errors (errors.json) for existing objects and wrong last sequences. */

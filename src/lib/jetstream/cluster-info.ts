@@ -1,5 +1,6 @@
 import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
+import {delay} from '../base/timer.ts'
 import {age, counted, isTime, span} from '../output/human.ts'
 import type {Row} from '../output/record.ts'
 import {isNotFound, type JetStreamApi, type Json} from './api.ts'
@@ -164,7 +165,7 @@ export async function stepDown(
 
   const end = Date.now() + Math.max(api.timeout, 5000)
   do {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    await delay(POLL_MS)
     const now = await group.cluster(RESPONSE_MS).catch((error) => {
       if (isNotFound(error)) throw new NotFoundError(`${group.title} was deleted`)
       return undefined

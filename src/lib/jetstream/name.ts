@@ -1,5 +1,5 @@
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 
 /** Names are tokens of subjects and names of folders. */
 const INVALID = /[\s.*>/\\\u0000-\u001f\u007f]/

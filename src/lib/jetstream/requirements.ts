@@ -1,7 +1,8 @@
 import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
-import {compare, parseSemVer} from '../wire/internals.ts'
-import {isObject, type JetStreamApi, type Json} from './api.ts'
+import {isObject} from '../base/json.ts'
+import {compareVersions} from '../base/versions.ts'
+import type {JetStreamApi, Json} from './api.ts'
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */
 export type Requirement = {what: string; version: string}
@@ -42,7 +43,7 @@ export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
 
 /** Whether the servers that answer JetStream requests have this version or a newer one. */
 export async function isServerAtLeast(api: JetStreamApi, version: string): Promise<boolean> {
-  return compare(parseSemVer(await jetstreamVersion(api)), parseSemVer(version)) >= 0
+  return compareVersions(await jetstreamVersion(api), version) >= 0
 }
 
 /** `2.10` of `2.10.27`. */
@@ -77,7 +78,7 @@ export function checkVersion(server: string, requirements: Requirement[]): void 
  */
 export const newerThan = (server: string, requirements: Requirement[]): string[] =>
   requirements
-    .filter(({version}) => compare(parseSemVer(server), parseSemVer(version)) < 0)
+    .filter(({version}) => compareVersions(server, version) < 0)
     .map(({what, version}) => `${what} (${version})`)
 
 /**

@@ -1,6 +1,7 @@
 import {CliError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
-import {explainFailure, ifPermitted, isObject, type JetStreamApi, type Json} from './api.ts'
+import {isObject} from '../base/json.ts'
+import {explainFailure, ifPermitted, type JetStreamApi, type Json} from './api.ts'
 import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'

@@ -1,7 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {type Integer, smallest} from '../base/integers.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {ApiError, ifPermitted} from '../jetstream/api.ts'
 import {type Bucket, readOperation} from '../jetstream/bucket/keys.ts'
 import {PublishCondition} from '../jetstream/publish/in-flight.ts'

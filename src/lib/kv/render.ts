@@ -1,7 +1,7 @@
 import {NotFoundError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
-import {cut} from '../base/secrets.ts'
+import {cut} from '../base/text.ts'
 import type {Printing} from '../codecs/printing.ts'
 import {ifPermitted} from '../jetstream/api.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'

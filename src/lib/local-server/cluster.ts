@@ -1,8 +1,8 @@
 import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {CliError} from '../base/errors.ts'
+import {delay} from '../base/timer.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 /**
@@ -115,7 +115,7 @@ async function clusterFormed(
   while (Date.now() < deadline) {
     signal?.throwIfAborted()
     if ((await hasLeader(servers)) && (await isRouted(servers))) return
-    await sleep(50)
+    await delay(50)
   }
 
   throw new CliError(

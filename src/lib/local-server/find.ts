@@ -3,6 +3,7 @@ import {accessSync, constants, statSync} from 'node:fs'
 import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {UsageError} from '../base/errors.ts'
+import {compareVersions, parseVersion} from '../base/versions.ts'
 import {ownCache, programFile} from '../os/platform.ts'
 
 type Environment = Record<string, string | undefined>
@@ -74,27 +75,12 @@ function isProgram(path: string): boolean {
   }
 }
 
-/** The numbers of `2.10.27`, `v2.10.27` or a Debian version such as `2.10.27-1+b2`. */
-const numbers = (version: string): number[] =>
-  (/^v?(\d+(?:\.\d+)*)/.exec(version)?.[1] ?? '').split('.').map(Number)
-
-/** Orders versions for Array.sort: 2.9.10 comes before 2.10.1. */
-export function compareVersions(a: string, b: string): number {
-  const left = numbers(a)
-  const right = numbers(b)
-  for (let i = 0; i < Math.max(left.length, right.length); i++) {
-    const difference = (left[i] ?? 0) - (right[i] ?? 0)
-    if (difference) return difference
-  }
-  return 0
-}
-
 /**
  * Whether a version matches a version or series: 2.10.27 matches `2.10`, 2.1.0 and 2.100.0 do not.
  */
 export function matchesVersion(wanted: string, version: string): boolean {
-  const series = numbers(wanted)
-  const given = numbers(version)
+  const series = parseVersion(wanted)
+  const given = parseVersion(version)
   return series.every((number, i) => number === given[i])
 }
 

@@ -3,8 +3,8 @@ import {once} from 'node:events'
 import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {CliError, isOutOfFiles} from '../base/errors.ts'
+import {delay} from '../base/timer.ts'
 import {background} from '../os/platform.ts'
 import {guard} from './processes.ts'
 
@@ -169,7 +169,7 @@ async function readPorts(
     const text = file ? await readFile(join(folder, file), 'utf8').catch(() => '') : ''
     // The file may be incomplete.
     if (text.trimEnd().endsWith('}')) return JSON.parse(text)
-    await sleep(10)
+    await delay(10)
   }
   throw new CliError(`nats-server was not ready within ${MAX_START_MS / 1000} seconds`)
 }

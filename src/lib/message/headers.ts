@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {headerBlock} from '../wire/internals.ts'
 
 /**

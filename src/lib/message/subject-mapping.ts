@@ -1,5 +1,5 @@
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {checkSubject, matcher} from './subject.ts'
 
 /**

@@ -27,9 +27,9 @@ export const counted = (value: number | bigint, noun: string): string =>
 const MAX_LISTED = 40
 
 /** The first items of a list, and the number of the others. */
-export function shortList(items: string[]): string[] {
-  const more = items.length - MAX_LISTED
-  return more > 0 ? [...items.slice(0, MAX_LISTED), `and ${number(more)} more`] : items
+export function shortList(items: readonly string[], max = MAX_LISTED): string[] {
+  const more = items.length - max
+  return more > 0 ? [...items.slice(0, max), `and ${number(more)} more`] : [...items]
 }
 
 /** In powers of 1024, with a decimal below 10: `142 B`, `1.5 MiB`, `10 MiB`. */

@@ -1,6 +1,6 @@
 import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
 import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {configFolder, isWindows} from '../os/platform.ts'
 import {mayHidePlugin} from './first-names.ts'
 

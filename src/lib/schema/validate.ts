@@ -3,7 +3,7 @@ import addFormats from 'ajv-formats'
 import {CliError} from '../base/errors.ts'
 import {nearest} from '../base/flag-words.ts'
 import {toJson} from '../base/json.ts'
-import {cut} from '../base/secrets.ts'
+import {cut} from '../base/text.ts'
 import {counted} from '../output/human.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
 

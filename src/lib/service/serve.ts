@@ -1,7 +1,7 @@
 import {hostname} from 'node:os'
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
 import {dateTime} from '../output/human.ts'
 import {type Answerer, type ResponderAnswer, type RespondOptions, respond} from './responder.ts'

@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {tryJson} from '../jetstream/api.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester, SILENCE_FACTOR} from '../message/requester.ts'

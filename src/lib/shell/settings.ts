@@ -1,7 +1,8 @@
 import {UsageError} from '../base/errors.ts'
 import {type FlagShape, flagTable, flagWord, shownFlag} from '../base/flag-words.ts'
 import {isSecretName, MASK, maskSecrets, maskUrls} from '../base/secrets.ts'
-import {type Context, emptyContext, READ_ONLY, shellWord} from '../connection/context/context.ts'
+import {quoteForShell} from '../base/text.ts'
+import {type Context, emptyContext, READ_ONLY} from '../connection/context/context.ts'
 import {
   contextInUse,
   findContext,
@@ -177,7 +178,7 @@ export class ShellSettings {
     return [...this.flags].map(([name, [flag, value]]) => {
       if (value === undefined) return flag!
       const isSecret = isSecretName(name) || (name === 'user' && !this.flags.has('password'))
-      return `${flag} ${isSecret ? MASK : shellWord(maskValue(name, value))}`
+      return `${flag} ${isSecret ? MASK : quoteForShell(maskValue(name, value))}`
     })
   }
 

@@ -2,9 +2,8 @@ import {readdirSync} from 'node:fs'
 import {dirname} from 'node:path'
 import type {Readable} from 'node:stream'
 import {describeError, UsageError} from '../base/errors.ts'
-import {quote} from '../base/secrets.ts'
+import {quote, quoteForShell} from '../base/text.ts'
 import type {GlobalFlags, RunningProgram, Session} from '../command.ts'
-import {shellWord} from '../connection/context/context.ts'
 import {ConnectionPool} from '../connection/pool.ts'
 import {globalFlags} from '../flags/flags.ts'
 import {SIGNALS, toExitCode} from '../os/signals.ts'
@@ -296,7 +295,7 @@ export class Shell implements Session {
     const {SHELL = ''} = process.env
     const shell = /(^|\/)(ba|da|k|z)?sh$/.test(SHELL) ? SHELL : '/bin/sh'
     const {words, env} = this.settings.forPrograms()
-    const program = [...this.options.program.command, ...words].map(shellWord).join(' ')
+    const program = [...this.options.program.command, ...words].map(quoteForShell).join(' ')
     const start = `nats() { ${program} "$@"; }\neval "unset ${LINE}\n$${LINE}"`
     return this.runProgram([shell, '-c', start], {...env, [LINE]: script}, signalJob)
   }
@@ -348,7 +347,7 @@ export class Shell implements Session {
     const found = await this.options.program.complete([...this.toNatsWords(words), word])
     const own = words.length === 0 ? Object.keys(OWN).filter((name) => name.startsWith(word)) : []
     const values = Array.isArray(found)
-      ? found.map(({value}) => shellWord(value))
+      ? found.map(({value}) => quoteForShell(value))
       : completePath(word)
     const all = [...own, ...values]
     return [all.length === 1 && !all[0]!.endsWith('/') ? [`${all[0]} `] : all, last]

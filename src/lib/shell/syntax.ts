@@ -1,5 +1,5 @@
 import {UsageError} from '../base/errors.ts'
-import {shellWord} from '../connection/context/context.ts'
+import {quoteForShell} from '../base/text.ts'
 
 /** A part of a word: text, or a variable that is not replaced yet. */
 type Piece = string | {variable: string}
@@ -378,7 +378,7 @@ export const getWordText = (word: Word): string =>
 const toShell = (word: Word): string =>
   word
     .map((piece) =>
-      typeof piece === 'string' ? shellWord(piece) : `"\${${piece.variable}?is not set}"`,
+      typeof piece === 'string' ? quoteForShell(piece) : `"\${${piece.variable}?is not set}"`,
     )
     .join('')
 

@@ -1,7 +1,7 @@
 import {isUtf8} from 'node:buffer'
 import {UsageError} from '../base/errors.ts'
 import {toJson} from '../base/json.ts'
-import {quote} from '../base/secrets.ts'
+import {quote} from '../base/text.ts'
 import {compileJsonPath} from '../formats/json-path.ts'
 import {tryJson} from '../jetstream/api.ts'
 import type {Message} from '../message/headers.ts'

@@ -1,6 +1,6 @@
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
-import {after} from '../base/timer.ts'
+import {after, delay} from '../base/timer.ts'
 import {watchLife} from '../connection/watch.ts'
 import {matcher} from '../message/subject.ts'
 import {duration} from '../output/human.ts'
@@ -103,7 +103,7 @@ export class Reception implements Listener {
         const drained = Promise.allSettled(
           subscriptions.map((subscription) => subscription.drain()),
         )
-        await Promise.race([drained, new Promise((resolve) => setTimeout(resolve, DRAIN_MS))])
+        await Promise.race([drained, delay(DRAIN_MS)])
       }
     } finally {
       this.closed = true

@@ -1,5 +1,6 @@
 import type {Integer} from '../base/integers.ts'
-import {isObject, type Json, tryJson} from '../jetstream/api.ts'
+import {isObject} from '../base/json.ts'
+import {type Json, tryJson} from '../jetstream/api.ts'
 import {conform} from './conform.ts'
 
 /** The sender of a response, as it describes itself. Tags are in lower case. */

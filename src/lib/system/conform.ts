@@ -1,5 +1,5 @@
 import type {Integer} from '../base/integers.ts'
-import {isObject} from '../jetstream/api.ts'
+import {isObject} from '../base/json.ts'
 
 /**
  * Converts data of a server to the type of a model: fields that are missing, null or of another

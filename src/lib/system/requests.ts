@@ -1,8 +1,8 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
 import {readInteger} from '../base/integers.ts'
-import {parseJson, toJson} from '../base/json.ts'
-import {isObject, type Json} from '../jetstream/api.ts'
+import {isObject, parseJson, toJson} from '../base/json.ts'
+import type {Json} from '../jetstream/api.ts'
 import {
   type Answer,
   type Fault,

@@ -2,13 +2,14 @@ import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {after} from '../base/timer.ts'
+import {compareVersions} from '../base/versions.ts'
 import {tryJson} from '../jetstream/api.ts'
 import {encodeHeaders, type HeaderList} from '../message/headers.ts'
 import type {Outgoing} from '../message/outgoing.ts'
 import {duration, goDuration} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
 import {conform} from '../system/conform.ts'
-import {compare, encodedHeaders, inboxPrefix, parseSemVer} from '../wire/internals.ts'
+import {encodedHeaders, inboxPrefix} from '../wire/internals.ts'
 
 const FIRST_VERSION = '2.11.0'
 /**
@@ -31,7 +32,7 @@ export async function traceMessage(
   {deliver, timeout}: {deliver: boolean; timeout: number},
 ): Promise<Hop[]> {
   const {version = ''} = nc.info ?? {}
-  if (compare(parseSemVer(version), parseSemVer(FIRST_VERSION)) < 0) {
+  if (compareVersions(version, FIRST_VERSION) < 0) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
       hint: `servers from ${FIRST_VERSION} on can: connect to one of those`,
     })

@@ -14,8 +14,6 @@ import type {ShownCertificate, Transport} from './transport.ts'
  * names the one that a new version lacks.
  */
 
-export {compare, parseSemVer} from '@nats-io/nats-core/internal'
-
 /** The protocol handler of a connection, which outlives reconnects. */
 export const getProtocolHandler = (nc: NatsConnection): ProtocolHandler =>
   (nc as NatsConnectionImpl).protocol

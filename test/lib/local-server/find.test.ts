@@ -1,9 +1,9 @@
 import {mkdir, symlink, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {compareVersions} from '../../../src/lib/base/versions.ts'
 import {
   cacheFolder,
-  compareVersions,
   findCached,
   findServer,
   matchesVersion,

@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
 import {type Integer, plus} from '../../../lib/base/integers.ts'
-import {quote} from '../../../lib/base/secrets.ts'
+import {quote} from '../../../lib/base/text.ts'
 import {delay} from '../../../lib/base/timer.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'

@@ -1,6 +1,6 @@
 import {CliError, NotFoundError, UsageError} from '../../../lib/base/errors.ts'
+import {quoteForShell} from '../../../lib/base/text.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {shellWord} from '../../../lib/connection/context/context.ts'
 import {Args, confirmation, override, yes} from '../../../lib/flags/flags.ts'
 import {listPeers} from '../../../lib/jetstream/cluster-info.ts'
 import type {LossPlan} from '../../../lib/jetstream/loss/announcement.ts'
@@ -48,7 +48,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       const loss =
         forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
       throw new CliError(this.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`), {
-        hint: `add replicas first: nats stream edit ${shellWord(stream)} --replicas 3; --force removes it with its messages`,
+        hint: `add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
       })
     }
 

@@ -1,4 +1,5 @@
-import {isObject, type Json} from '../../jetstream/api.ts'
+import {isObject} from '../../base/json.ts'
+import type {Json} from '../../jetstream/api.ts'
 import {differences, isZero, sameValue, unsetValue} from '../../jetstream/config/fields.ts'
 import {ownMetadata} from '../../jetstream/config/metadata.ts'
 import {emptyValue} from '../../jetstream/config/yaml.ts'

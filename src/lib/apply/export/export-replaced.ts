@@ -1,5 +1,5 @@
 import {existsSync} from 'node:fs'
-import {list} from '../../formats/yaml.ts'
+import {joinWithAnd} from '../../base/text.ts'
 import type {Json} from '../../jetstream/api.ts'
 import {readNamedFile, streamAt} from '../../os/files.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
@@ -55,7 +55,7 @@ export function describeRemoved(
 ): string[] {
   const removed = found.flatMap((before) => {
     const settings = findRemoved(before, written.get(formatAssetTitle(before)))
-    return settings.length > 0 ? [`${list(settings)} of ${formatAssetTitle(before)}`] : []
+    return settings.length > 0 ? [`${joinWithAnd(settings)} of ${formatAssetTitle(before)}`] : []
   })
 
   const mentioned = text.match(/prevent_?(delete|update)/gi) ?? []

@@ -1,4 +1,5 @@
-import {isObject, type Json} from '../../jetstream/api.ts'
+import {isObject} from '../../base/json.ts'
+import type {Json} from '../../jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../jetstream/config/consumer-fields.ts'
 import {convertFields, type Fields, sameValue} from '../../jetstream/config/fields.ts'

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
-import {list} from '../../formats/yaml.ts'
+import {joinWithAnd} from '../../base/text.ts'
 import type {JetStreamApi, Json} from '../../jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
@@ -33,7 +33,7 @@ export function describeStored(found: StoredAsset[]): string {
   const parts = Object.entries(counts).flatMap(([noun, count]) =>
     count > 0 ? [counted(count, noun)] : [],
   )
-  return parts.length > 0 ? list(parts) : '0 streams'
+  return parts.length > 0 ? joinWithAnd(parts) : '0 streams'
 }
 
 /**

@@ -1,6 +1,7 @@
 import {isInteger} from '../../base/integers.ts'
+import {isObject} from '../../base/json.ts'
 import {formatNanoseconds, GO_UNITS} from '../../base/units.ts'
-import {isObject, type Json} from '../../jetstream/api.ts'
+import type {Json} from '../../jetstream/api.ts'
 import {KV, OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {type FieldKind, type Fields, isZero} from '../../jetstream/config/fields.ts'
 import {newStream} from '../../jetstream/config/stream-fields.ts'

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {describeError, ExitCode} from '../../base/errors.ts'
-import {list} from '../../formats/yaml.ts'
+import {joinWithAnd} from '../../base/text.ts'
 import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
@@ -59,7 +59,7 @@ export async function applyChanges(
     if (outcome.status === 'done' || released.length === 0) return outcome
     return {
       ...outcome,
-      error: `${outcome.error}; ${list(released.map(formatAssetTitle))} no longer stores its new subjects`,
+      error: `${outcome.error}; ${joinWithAnd(released.map(formatAssetTitle))} no longer stores its new subjects`,
     }
   }
 

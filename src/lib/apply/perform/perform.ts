@@ -1,4 +1,5 @@
 import {describeError, ExitCode} from '../../base/errors.ts'
+import {delay} from '../../base/timer.ts'
 import {putConsumer} from '../../consumer/config/build.ts'
 import {ApiError, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {Bucket} from '../../jetstream/bucket/keys.ts'
@@ -165,7 +166,7 @@ async function updateWhenReady(
       return config
     } catch (error) {
       if (!isReconfiguring(error) || Date.now() > end) throw error
-      await new Promise((resolve) => setTimeout(resolve, 250))
+      await delay(250)
     }
   }
 }

@@ -1,8 +1,8 @@
 import {readInteger} from '../../base/integers.ts'
+import {compareVersions} from '../../base/versions.ts'
 import type {Json} from '../../jetstream/api.ts'
 import {KV} from '../../jetstream/bucket/kind.ts'
 import {type Difference, isZero} from '../../jetstream/config/fields.ts'
-import {compare, parseSemVer} from '../../wire/internals.ts'
 import type {Asset} from '../config/defaults.ts'
 
 /** @param after the wanted configuration */
@@ -67,6 +67,6 @@ export function isFixed(
   after: Json,
 ): boolean {
   const rule = FIXED[consumer === undefined ? 'stream' : 'consumer'][field.split('.', 1)[0]!]
-  const isOlder = (other: string) => compare(parseSemVer(version), parseSemVer(other)) < 0
+  const isOlder = (other: string) => compareVersions(version, other) < 0
   return typeof rule === 'function' ? rule(old, fresh, isOlder, after) : rule === true
 }

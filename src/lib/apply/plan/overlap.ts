@@ -1,6 +1,5 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
-import {shellWord} from '../../connection/context/context.ts'
-import {list} from '../../formats/yaml.ts'
+import {joinWithAnd, quoteForShell} from '../../base/text.ts'
 import {ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
 import {streamNames} from '../../jetstream/streams.ts'
 import {overlap} from '../../message/subject.ts'
@@ -98,8 +97,8 @@ function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
   // The subject of a stream without subjects is its name.
   const subjects = (kept.length > 0 ? kept : [first.stream]).join(',')
   const command = ['nats', 'stream', 'edit', first.stream, '--subjects', subjects]
-    .map(shellWord)
+    .map(quoteForShell)
     .join(' ')
-  const names = list(others.map(({stream}) => stream))
-  return `it exchanges subjects with ${names}: run \`${command}\`, then apply again (${list(released)} is not stored in between)`
+  const names = joinWithAnd(others.map(({stream}) => stream))
+  return `it exchanges subjects with ${names}: run \`${command}\`, then apply again (${joinWithAnd(released)} is not stored in between)`
 }

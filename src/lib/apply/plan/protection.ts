@@ -1,4 +1,5 @@
-import {ifFound, isObject, type JetStreamApi, type Json} from '../../jetstream/api.ts'
+import {isObject} from '../../base/json.ts'
+import {ifFound, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {isLoss} from '../../jetstream/loss/loss.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {SET} from '../config/configure.ts'

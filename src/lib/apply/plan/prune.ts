@@ -1,7 +1,8 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError, UsageError} from '../../base/errors.ts'
-import {list} from '../../formats/yaml.ts'
-import {isObject, type JetStreamApi, type Json} from '../../jetstream/api.ts'
+import {isObject} from '../../base/json.ts'
+import {joinWithAnd} from '../../base/text.ts'
+import type {JetStreamApi, Json} from '../../jetstream/api.ts'
 import {listReachableConsumers} from '../../jetstream/consumers.ts'
 import {estimateLoss} from '../../jetstream/loss/estimate.ts'
 import type {ConsumerOperation, StreamOperation} from '../../jetstream/loss/operation.ts'
@@ -89,7 +90,7 @@ export async function findObsolete(
   )
   if (used.length > 0) {
     throw new UsageError(
-      `the files have consumers of ${list(used.map(formatAssetTitle).sort())}, which --prune would delete`,
+      `the files have consumers of ${joinWithAnd(used.map(formatAssetTitle).sort())}, which --prune would delete`,
       'add the stream to the files, or remove its consumers from them',
     )
   }

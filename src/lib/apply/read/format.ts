@@ -1,6 +1,6 @@
 import {nearest} from '../../base/flag-words.ts'
-import {quote} from '../../base/secrets.ts'
-import {list, type YamlEntry, type YamlValue} from '../../formats/yaml.ts'
+import {joinWithAnd, quote} from '../../base/text.ts'
+import type {YamlEntry, YamlValue} from '../../formats/yaml.ts'
 import {KV, OBJECT} from '../../jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '../../jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
@@ -91,7 +91,7 @@ function checkTopLevel(
   ) {
     document.fault(
       root.at,
-      `this file is for another program: it has none of ${list(sections)}; leave it out`,
+      `this file is for another program: it has none of ${joinWithAnd(sections)}; leave it out`,
     )
     return
   }

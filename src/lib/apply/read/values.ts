@@ -1,6 +1,6 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, isInteger, parseInteger} from '../../base/integers.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {formatNanoseconds, parseBytes, parseCount, toRfc3339} from '../../base/units.ts'
 import {readDurationLimit} from '../../flags/flags.ts'
 import type {YamlDocument, YamlEntry, YamlValue} from '../../formats/yaml.ts'

@@ -1,4 +1,4 @@
-import {cut} from '../../base/secrets.ts'
+import {cut} from '../../base/text.ts'
 import {isLoss} from '../../jetstream/loss/loss.ts'
 import {sanitize} from '../../output/sanitize.ts'
 import type {Change} from '../plan/change.ts'

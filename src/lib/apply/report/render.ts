@@ -1,6 +1,5 @@
 import {toJson} from '../../base/json.ts'
-import {cut} from '../../base/secrets.ts'
-import {list} from '../../formats/yaml.ts'
+import {cut, joinWithAnd} from '../../base/text.ts'
 import type {Json} from '../../jetstream/api.ts'
 import {
   type Difference,
@@ -89,7 +88,7 @@ export function summarizeChanges(changes: Change[]): string {
       const count = kinds.filter((other) => other === kind).length
       return count > 0 ? [counted(count, kind)] : []
     })
-    return parts.length > 0 ? [`${list(parts)} to ${action}`] : []
+    return parts.length > 0 ? [`${joinWithAnd(parts)} to ${action}`] : []
   })
   return `${counted(changes.length, 'change')}: ${counts.join(', ')}`
 }
@@ -123,7 +122,7 @@ const valueChange = ({action, value}: KeyChange) => {
 }
 
 const movedFrom = (streams: string[]): string =>
-  `takes subjects from ${cut(list(streams), MAX_VALUE)}: messages published at that moment are not stored`
+  `takes subjects from ${cut(joinWithAnd(streams), MAX_VALUE)}: messages published at that moment are not stored`
 
 type ConfigChange = StreamChange | ConsumerChange
 

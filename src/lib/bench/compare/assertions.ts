@@ -1,6 +1,6 @@
 import {UsageError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../base/units.ts'
 import {
   FIGURES,

@@ -1,7 +1,7 @@
 import {ExitCode, UsageError} from '../../base/errors.ts'
 import {nearest} from '../../base/flag-words.ts'
-import {quote} from '../../base/secrets.ts'
-import {list, YamlDocument, type YamlEntry, type YamlValue} from '../../formats/yaml.ts'
+import {joinWithAnd, quote} from '../../base/text.ts'
+import {YamlDocument, type YamlEntry, type YamlValue} from '../../formats/yaml.ts'
 import {readInputText} from '../../message/stdin.ts'
 import {bytes, counted, duration, number} from '../../output/human.ts'
 import type {Text} from '../../output/sanitize.ts'
@@ -249,7 +249,7 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
     const near = nearest(name, known)
     throw new UsageError(
       `--stage: there is no stage ${quote(name)}`,
-      near ? `did you mean ${near}?` : `there are ${list(known)}`,
+      near ? `did you mean ${near}?` : `there are ${joinWithAnd(known)}`,
     )
   }
 

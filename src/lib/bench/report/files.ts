@@ -1,7 +1,7 @@
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '../../base/errors.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {followLink, replaceFile, statIfExists, watchReplacement} from '../../os/files.ts'
 import {renderCsv} from '../../output/csv.ts'
 import type {ClientRole} from '../plan.ts'

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
-import {parseJson} from '../../base/json.ts'
-import {ApiError, isObject, type Json} from '../../jetstream/api.ts'
+import {isObject, parseJson} from '../../base/json.ts'
+import {ApiError, type Json} from '../../jetstream/api.ts'
 import {writeDigits} from '../../wire/frames.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Frame} from '../../wire/scanner.ts'

@@ -1,6 +1,6 @@
 import {CliError} from '../../base/errors.ts'
-import {parseJson, toJson} from '../../base/json.ts'
-import {ApiError, isObject} from '../../jetstream/api.ts'
+import {isObject, parseJson, toJson} from '../../base/json.ts'
+import {ApiError} from '../../jetstream/api.ts'
 import type {StoredMessage} from '../../jetstream/read/get.ts'
 import {readDigits, writePadded} from '../../wire/frames.ts'
 import {checkLiveness} from '../../wire/liveness.ts'

@@ -1,4 +1,4 @@
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import type {Codec} from '../codec.ts'
 import {parseExactNumber} from './json-numbers.ts'
 import {JsonParser} from './json-parser.ts'

@@ -1,4 +1,4 @@
-import {cut} from '../../base/secrets.ts'
+import {cut} from '../../base/text.ts'
 import {Decimal} from './decimal.ts'
 
 /** A double keeps every number of 15 digits. */

@@ -1,5 +1,5 @@
 import {CliError, UsageError} from '../../base/errors.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote, quoteForShell} from '../../base/text.ts'
 import {isTooDeep, jsonProblem} from '../../formats/json-file.ts'
 import {nameFault} from '../../os/platform.ts'
 
@@ -70,7 +70,7 @@ export function contextFromText(
   text: string,
   name: string,
   path: string,
-  hint = `correct the file in an editor, or remove it: nats context rm ${shellWord(name)} --force`,
+  hint = `correct the file in an editor, or remove it: nats context rm ${quoteForShell(name)} --force`,
 ): Context {
   const fail = (problem: string) =>
     new CliError(`context "${name}" cannot be read: ${path}${problem}`, {hint})
@@ -111,10 +111,6 @@ const hasType = (key: keyof Context, value: unknown): boolean =>
   LISTS.includes(key)
     ? Array.isArray(value) && value.every((item) => typeof item === 'string')
     : typeof value === typeof emptyContext[key]
-
-/** Quotes a word for a shell if necessary. */
-export const shellWord = (word: string) =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /** Most file systems allow 255 bytes, with `.json`. */
 const MAX_NAME_BYTES = 250

@@ -1,17 +1,10 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
 import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote, quoteForShell} from '../../base/text.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
 import {configFolder, homeFolder} from '../../os/platform.ts'
-import {
-  type Context,
-  checkName,
-  contextFromText,
-  contextToText,
-  nameProblem,
-  shellWord,
-} from './context.ts'
+import {type Context, checkName, contextFromText, contextToText, nameProblem} from './context.ts'
 import {isSelectedOutside, recordSelection} from './exec.ts'
 
 /*
@@ -153,7 +146,7 @@ export function notFound(name: string): NotFoundError {
   const hint =
     known.length > 0
       ? `known contexts: ${shown}`
-      : `none is saved; save it: nats context add ${shellWord(name)}`
+      : `none is saved; save it: nats context add ${quoteForShell(name)}`
   return new NotFoundError(`context not found: ${quote(name)}`, hint)
 }
 

@@ -1,5 +1,5 @@
 import {mapConcurrently} from '../../base/concurrent.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {isoTime} from '../../base/units.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {groupBy} from '../group.ts'

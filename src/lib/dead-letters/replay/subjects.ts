@@ -1,4 +1,4 @@
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {listLocalSources, listTransforms, type Routes} from '../../jetstream/loss/routes.ts'
 import {applyTransform, reverseTransform} from '../../jetstream/loss/transform.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError} from '../../base/errors.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {hasOnlyDeadLetters} from '../../jetstream/dead-letters.ts'
 import {isSystemStream} from '../../jetstream/name.ts'
 import {getMessage, toMessage} from '../../jetstream/read/get.ts'

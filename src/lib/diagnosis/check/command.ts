@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
 import {CliError, type Described, Exit, UsageError} from '../../base/errors.ts'
 import {toJson} from '../../base/json.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {delay} from '../../base/timer.ts'
 import {NatsCommand} from '../../command.ts'
 import {describeReadError} from '../../connection/location.ts'

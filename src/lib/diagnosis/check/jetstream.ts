@@ -10,12 +10,12 @@ import {
   alertFlags,
   compare,
   demand,
+  formatNames,
   isOver,
   merged,
   percentLimit,
   readFollower,
   readLimits,
-  shortList,
 } from '../status.ts'
 import {defineCheck, ready} from './run.ts'
 
@@ -202,7 +202,7 @@ export function checkReplicas(
   return {
     statuses: Object.entries(wrong).flatMap(([how, names]) =>
       names.length > 0
-        ? [demand(false, `${counted(names.length, 'stream')} ${how}: ${shortList(names)}`)]
+        ? [demand(false, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
         : [],
     ),
     measures: [

@@ -3,7 +3,7 @@ import {formatNanoseconds} from '../../base/units.ts'
 import {isAcknowledging} from '../../jetstream/consumer-health.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../output/human.ts'
-import {shortList} from '../status.ts'
+import {formatNames} from '../status.ts'
 import {
   type Consumer,
   command,
@@ -79,7 +79,7 @@ export const CONSUMER_RULES = {
       if (!isKnown || isBusy || wanted.length === 0) return
       if (wanted.some((filter) => stored.some((subject) => overlap(filter, subject)))) return
       return {
-        evidence: `filters on ${shortList(wanted)}, but its stream stores ${shortList(stored)}`,
+        evidence: `filters on ${formatNames(wanted)}, but its stream stores ${formatNames(stored)}`,
         fix: [
           command('stream', 'edit', [config.name], '--subjects', [...stored, ...wanted].join(',')),
         ],

@@ -1,7 +1,7 @@
 import {accountWarnings} from '../../account/info.ts'
 import {CliError} from '../../base/errors.ts'
 import {maskUrls} from '../../base/secrets.ts'
-import {shellWord} from '../../connection/context/context.ts'
+import {quoteForShell} from '../../base/text.ts'
 import {shownLocation} from '../../connection/location.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
 import {listDeadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
@@ -170,7 +170,7 @@ function toFinding(
 ) {
   const {title, why, severity} = ALL[check]
   const command = fix
-    ?.map((words) => ['nats', ...flags, ...words].map(shellWord).join(' '))
+    ?.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' '))
     .join(' && ')
   return {check, severity, ...problem, title, why, command}
 }

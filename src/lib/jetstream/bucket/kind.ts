@@ -1,7 +1,7 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {NotFoundError, UsageError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
-import {quote} from '../../base/secrets.ts'
+import {quote} from '../../base/text.ts'
 import {confirmation, Flags} from '../../flags/flags.ts'
 import {pickName} from '../../output/ask.ts'
 import {isInputTerminal} from '../../output/terminal.ts'

@@ -1,11 +1,12 @@
 import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
+import {isObject} from '../../base/json.ts'
+import {compareVersions} from '../../base/versions.ts'
 import {Flags, force, globalFlags, text} from '../../flags/flags.ts'
 import {parseDocument} from '../../formats/json-file.ts'
 import {readNamedFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
-import {compare, parseSemVer} from '../../wire/internals.ts'
-import {ApiError, isObject, type JetStreamApi, type Json} from '../api.ts'
+import {ApiError, type JetStreamApi, type Json} from '../api.ts'
 import {
   type Announcement,
   type Forecast,
@@ -282,7 +283,7 @@ export async function withFile<T>(
   if (!file) return work()
 
   const version = await jetstreamVersion(api)
-  if (compare(parseSemVer(version), parseSemVer(`${NEWEST}.999`)) <= 0) {
+  if (compareVersions(version, `${NEWEST}.999`) <= 0) {
     checkKnownFields(file, fields)
   }
 

@@ -1,6 +1,6 @@
-import {setTimeout as delay} from 'node:timers/promises'
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, failure, type NotFoundError} from '../../base/errors.ts'
+import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number} from '../../output/human.ts'
 import {inboxPrefix, isConnected} from '../../wire/internals.ts'

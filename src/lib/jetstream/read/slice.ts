@@ -1,6 +1,6 @@
-import {setTimeout as delay} from 'node:timers/promises'
 import {isDenied, NotFoundError} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
+import {delay} from '../../base/timer.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'

@@ -1,6 +1,6 @@
-import {setTimeout as delay} from 'node:timers/promises'
 import {mapConcurrently} from '../../base/concurrent.ts'
 import {greatest, half, type Integer, least, minus, plus} from '../../base/integers.ts'
+import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'

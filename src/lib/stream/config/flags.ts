@@ -1,7 +1,8 @@
 import {ExitCode, UsageError} from '../../base/errors.ts'
 import {isInteger} from '../../base/integers.ts'
+import {isObject} from '../../base/json.ts'
+import {quoteForShell} from '../../base/text.ts'
 import {formatNanoseconds} from '../../base/units.ts'
-import {shellWord} from '../../connection/context/context.ts'
 import {
   aboutFlag,
   count,
@@ -21,7 +22,7 @@ import {
 } from '../../flags/flags.ts'
 import type {Contradictions} from '../../flags/usage.ts'
 import {parseDocument} from '../../formats/json-file.ts'
-import {isObject, type Json} from '../../jetstream/api.ts'
+import type {Json} from '../../jetstream/api.ts'
 import {
   type Conversions,
   changesByFlags,
@@ -244,7 +245,7 @@ export function commandLine(
         durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
       return [value].flat().flatMap((item) => [`--${option}`, text(item)])
     })
-  return ['nats', 'stream', 'add', name, ...flags, '--defaults'].map(shellWord).join(' ')
+  return ['nats', 'stream', 'add', name, ...flags, '--defaults'].map(quoteForShell).join(' ')
 }
 
 const durationFlags = (fields: Fields): (string | undefined)[] =>

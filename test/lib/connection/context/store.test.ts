@@ -15,7 +15,7 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {buildSync} from 'esbuild'
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest'
-import {quote} from '../../../../src/lib/base/secrets.ts'
+import {quote} from '../../../../src/lib/base/text.ts'
 import {type Context, emptyContext} from '../../../../src/lib/connection/context/context.ts'
 import {
   contextNames,

@@ -12,7 +12,7 @@ import {
 } from '../../../../lib/auth/mappings.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
 import {UsageError} from '../../../../lib/base/errors.ts'
-import {quote} from '../../../../lib/base/secrets.ts'
+import {quote} from '../../../../lib/base/text.ts'
 import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags/flags.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 

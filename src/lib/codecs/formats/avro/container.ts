@@ -1,5 +1,5 @@
 import * as zlib from 'node:zlib'
-import {quote} from '../../../base/secrets.ts'
+import {quote} from '../../../base/text.ts'
 import {parseDocument} from '../../../formats/json-file.ts'
 import {bytes, number} from '../../../output/human.ts'
 import {limited} from '../../compressions/limit.ts'

@@ -1,7 +1,7 @@
 import {readdirSync, statSync} from 'node:fs'
 import {dirname, extname, join, resolve} from 'node:path'
 import {CliError, ExitCode, UsageError} from '../../../base/errors.ts'
-import {quote} from '../../../base/secrets.ts'
+import {quote} from '../../../base/text.ts'
 import {parseDocument} from '../../../formats/json-file.ts'
 import {readNamedFile} from '../../../os/files.ts'
 import {shortList} from '../../../output/human.ts'

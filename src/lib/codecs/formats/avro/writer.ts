@@ -1,4 +1,4 @@
-import {cut} from '../../../base/secrets.ts'
+import {cut} from '../../../base/text.ts'
 import {shortList} from '../../../output/human.ts'
 import {MAX_DEPTH, tooDeep} from '../../limits.ts'
 import {isMap} from './definitions.ts'

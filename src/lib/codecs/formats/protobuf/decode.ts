@@ -1,5 +1,5 @@
 import {toInteger} from '../../../base/integers.ts'
-import {quote} from '../../../base/secrets.ts'
+import {quote} from '../../../base/text.ts'
 import {type JsonObject, setKey} from './json-object.ts'
 import {
   type FieldType,

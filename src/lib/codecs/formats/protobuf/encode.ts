@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs'
-import {quote} from '../../../base/secrets.ts'
+import {quote} from '../../../base/text.ts'
 import type {JsonObject} from './json-object.ts'
 import {
   type FieldType,

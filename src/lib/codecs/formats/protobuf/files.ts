@@ -1,7 +1,7 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {basename, dirname, isAbsolute, join, normalize, relative, resolve, sep} from 'node:path'
 import {CliError, UsageError} from '../../../base/errors.ts'
-import {quote} from '../../../base/secrets.ts'
+import {quote} from '../../../base/text.ts'
 import {readNamedBytes, readNamedFile} from '../../../os/files.ts'
 import {isBuiltIn} from './built-in.ts'
 import {createFile, type ProtoFile} from './declarations.ts'

@@ -1,7 +1,7 @@
 import type protobuf from 'protobufjs'
 import {nearest} from '../../../base/flag-words.ts'
 import {toJson} from '../../../base/json.ts'
-import {cut, quote} from '../../../base/secrets.ts'
+import {cut, quote} from '../../../base/text.ts'
 import {listFirst} from './list.ts'
 import {NULL_VALUE, type ProtoEnum, type ScalarName} from './model.ts'
 import {parseFloatingPoint, parseWholeNumber} from './numbers.ts'
