@@ -46,7 +46,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
     const maybe = (limit: number) => (below(2) === 0 ? limit : -1)
     // After the last stream is deleted, the server removes the folder of the account, even if a new
     // stream is using it.
-    await client.createStream('OTHER', {storage: 'file'})
+    await client.createStream('PLACEHOLDER', {storage: 'file'})
     for (let round = 0; round < 150; round++) {
       const config = {
         storage: ['file', 'memory'][below(2)],
