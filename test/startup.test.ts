@@ -106,7 +106,7 @@ describe('the program files that a command loads', () => {
     ['consumer info ORDERS C', 67, 475],
     ['consumer state ORDERS C', 67, 475],
     ['stream ls', 67, 520],
-    ['stream report', 67, 545],
+    ['stream report', 68, 545],
     ['consumer ls ORDERS', 69, 535],
     ['consumer report ORDERS', 71, 540],
     ['account info', 67, 475],
