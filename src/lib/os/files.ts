@@ -14,10 +14,10 @@ import {
   writeFileSync,
 } from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {delay} from '../base/timer.ts'
 import {renameFile, retryWhileLocked} from './platform.ts'
 
 export {decodeText}
@@ -173,7 +173,7 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
       breakLock(path, other)
     }
 
-    await delay(2 + Math.random() * 10)
+    await sleep(2 + Math.random() * 10)
   }
 }
 

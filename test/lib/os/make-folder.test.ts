@@ -23,7 +23,7 @@ describe('makeFolder', () => {
     writeFileSync(join(folder, 'file'), '')
     symlinkSync('/nowhere', join(folder, 'link'))
     expect(() => makeFolder(join(folder, 'file'))).toThrow('EEXIST')
-    expect(() => makeFolder(join(folder, 'file', 'x'))).toThrow('EEXIST')
+    expect(() => makeFolder(join(folder, 'file', 'x'))).toThrow('ENOTDIR')
     expect(() => makeFolder(join(folder, 'link', 'x'))).toThrow()
   })
 
