@@ -12,8 +12,6 @@ import {spawnOnLeash} from './leash.mjs'
 
 const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 const SHOP = join(import.meta.dirname, 'demo', 'shop')
-const CLEAR_SCREEN = '\u001b[H\u001b[2J'
-const CLEAR_LINE = '\r\u001b[K'
 /** q, Ctrl+C and Ctrl+D. */
 const QUIT_KEYS = ['q', '\u0003', '\u0004']
 
@@ -87,7 +85,7 @@ async function waitForServers(servers) {
 }
 
 async function showStep({title, text, commands}, number) {
-  if (isInteractive) process.stdout.write(CLEAR_SCREEN)
+  if (isInteractive) console.clear()
   console.log(`${chalk.bold(`${number}/${steps.length} ${title}`)}\n${text}\n`)
 
   for (const command of commands) {
@@ -103,7 +101,8 @@ async function askToContinue() {
   process.stdout.write(chalk.dim('\nPress any key to continue, or q to quit'))
   const [key] = await once(process.stdin, 'data')
   process.stdin.setRawMode(false).pause()
-  process.stdout.write(CLEAR_LINE)
+  process.stdout.cursorTo(0)
+  process.stdout.clearLine(0)
   return !QUIT_KEYS.includes(String(key))
 }
 
@@ -112,7 +111,8 @@ async function openShell() {
   await run(shellSetup, silent)
   const clients = traffic.map((line) => start(line, silent))
 
-  console.log(CLEAR_SCREEN + INVITATION)
+  console.clear()
+  console.log(INVITATION)
   // Ctrl+C is for the shell.
   process.on('SIGINT', () => {})
   await once(spawn(process.execPath, [BIN, 'shell'], {cwd: home, env, stdio: 'inherit'}), 'close')

@@ -1,5 +1,5 @@
 import {UsageError} from '../../lib/base/errors.ts'
-import {compareIntegers} from '../../lib/base/integers.ts'
+import {compareValues} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {type LetterSummary, toLetterSummary} from '../../lib/dead-letters/record.ts'
 import {renderLetters} from '../../lib/dead-letters/render.ts'
@@ -46,7 +46,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     const letters: LetterSummary[] = []
     for await (const found of selected.read()) letters.push(toLetterSummary(found))
     letters.sort(
-      (a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareIntegers(a.id, b.id),
+      (a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareValues(a.id, b.id),
     )
 
     this.log(letters.length > 0 ? renderLetters(letters) : 'No dead letters')

@@ -1,4 +1,4 @@
-import {compareIntegers, type Integer, minus, plus} from '../../lib/base/integers.ts'
+import {compareValues, type Integer, minus, plus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Flags, force} from '../../lib/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/jetstream/api.ts'
@@ -99,7 +99,7 @@ async function listGaps(api: JetStreamApi, {config, state}: StreamInfo): Promise
   })
 
   const gaps: Gap[] = []
-  for (const sequence of [...(now?.deleted ?? [])].sort(compareIntegers)) {
+  for (const sequence of [...(now?.deleted ?? [])].sort(compareValues)) {
     const last = gaps.at(-1)
     if (last && plus(last[1], 1) === sequence) last[1] = sequence
     else gaps.push([sequence, sequence])

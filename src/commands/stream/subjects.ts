@@ -1,4 +1,4 @@
-import {compareIntegers} from '../../lib/base/integers.ts'
+import {compareValues} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
@@ -35,8 +35,7 @@ export default class StreamSubjects extends NatsCommand {
     const subjects = await streamSubjects(api, stream, args.filter)
     const byMessages = flags.sort === 'messages' || flags.sort === 'count'
     subjects.sort(
-      (a, b) =>
-        (byMessages && compareIntegers(a.messages, b.messages)) || (a.name < b.name ? -1 : 1),
+      (a, b) => (byMessages && compareValues(a.messages, b.messages)) || (a.name < b.name ? -1 : 1),
     )
     if (flags.reverse) subjects.reverse()
 

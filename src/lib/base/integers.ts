@@ -45,7 +45,8 @@ export const least = (a: Integer, b: Integer): Integer => (b < a ? b : a)
 
 export const greatest = (a: Integer, b: Integer): Integer => (b > a ? b : a)
 
-export function compareIntegers(a: Integer, b: Integer): number {
+/** Orders integers, or texts by their code units, for Array.sort. */
+export function compareValues<T>(a: T, b: T): number {
   if (a < b) return -1
   return a > b ? 1 : 0
 }

@@ -1,4 +1,4 @@
-import {compareIntegers, type Integer} from '../base/integers.ts'
+import {compareValues, type Integer} from '../base/integers.ts'
 import {isPattern} from '../kv/entry.ts'
 import {covers} from '../message/subject.ts'
 import {number} from '../output/human.ts'
@@ -195,7 +195,7 @@ export function sortBy<T>(
   }))
 
   const compare = ({rank: a}: (typeof ranked)[number], {rank: b}: (typeof ranked)[number]) =>
-    compareIntegers(b[0]!, a[0]!) || compareIntegers(b[1] ?? 0, a[1] ?? 0)
+    compareValues(b[0]!, a[0]!) || compareValues(b[1] ?? 0, a[1] ?? 0)
   return ranked.sort((a, b) => compare(a, b) || (a.name < b.name ? -1 : 1)).map(({item}) => item)
 }
 

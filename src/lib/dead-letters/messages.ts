@@ -1,6 +1,6 @@
 import {mapConcurrently} from '../base/concurrent.ts'
 import {CliError} from '../base/errors.ts'
-import {compareIntegers, type Integer, minus} from '../base/integers.ts'
+import {compareValues, type Integer, minus} from '../base/integers.ts'
 import {isNotFound, type JetStreamApi} from '../jetstream/api.ts'
 import {toReceived} from '../jetstream/read/direct-message.ts'
 import {getMessage} from '../jetstream/read/get.ts'
@@ -61,7 +61,7 @@ export async function* readMessages(
   const held = new HeldMessages(api, ours)
   const groups = groupBy(letters, ({domain, stream}) => `${domain} ${stream}`)
   const streams = await mapConcurrently([...groups.values()], STREAMS, async (group) => ({
-    group: group.sort((a, b) => compareIntegers(a.sequence, b.sequence)),
+    group: group.sort((a, b) => compareValues(a.sequence, b.sequence)),
     origin: await orProblem(() => findOrigin(api, ours, group[0])),
   }))
 

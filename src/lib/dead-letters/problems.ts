@@ -1,5 +1,5 @@
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {compareIntegers, type Integer, plus} from '../base/integers.ts'
+import {compareValues, type Integer, plus} from '../base/integers.ts'
 import {Interrupted} from '../os/signals.ts'
 import {counted, number} from '../output/human.ts'
 
@@ -24,7 +24,7 @@ const MIN_RANGE = 20
 /** `1 2 3 7 10-500` */
 export function listNumbers(numbers: Integer[]): string {
   const series: Integer[][] = []
-  for (const number of numbers.toSorted(compareIntegers)) {
+  for (const number of numbers.toSorted(compareValues)) {
     const last = series.at(-1)
     if (last && last.at(-1) === plus(number, -1)) last.push(number)
     else series.push([number])

@@ -1,4 +1,5 @@
 import {UsageError} from '../base/errors.ts'
+import {compareValues} from '../base/integers.ts'
 import {parseNanoseconds} from '../base/units.ts'
 import {HeaderValues} from './headers.ts'
 import {compareNumbers, ExactNumber, isNumeric, type Numeric} from './numbers.ts'
@@ -86,15 +87,13 @@ function compareTexts(a: string, b: string): number {
   if (isLeftTime || isRightTime) {
     const other = isLeftTime ? b : a
     if (other !== '' && !isPartOfTime(other)) throw wrongValue(other, 'a time')
-    return compareLetters(a, b)
+    return compareValues(a, b)
   }
 
   if (DECIMAL.test(a) && DECIMAL.test(b)) return compareNumbers(toNumber(a), toNumber(b))
   if (DOTTED.test(a) && DOTTED.test(b)) return compareDotted(a, b)
-  return compareDurations(a, b) ?? compareLetters(a, b)
+  return compareDurations(a, b) ?? compareValues(a, b)
 }
-
-const compareLetters = (a: string, b: string): number => Number(a > b) - Number(a < b)
 
 function compareDotted(a: string, b: string): number {
   const left = a.replace('v', '').split('.')

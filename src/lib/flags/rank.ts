@@ -1,3 +1,4 @@
+import {compareValues} from '../base/integers.ts'
 import {Flags} from './flags.ts'
 
 /** @param sorts an entry for each allowed value */
@@ -22,9 +23,4 @@ export function rank<R>(rows: R[], {by, ties, reverse = false, top = Infinity}: 
   const isText = typeof rows[0]?.[by] === 'string'
   const kept = rows.length > top ? rows.toSorted(compare(isText ? 1 : -1)).slice(0, top) : [...rows]
   return kept.sort(compare(reverse ? -1 : 1))
-}
-
-function compareValues<T>(a: T, b: T): number {
-  if (a < b) return -1
-  return a > b ? 1 : 0
 }

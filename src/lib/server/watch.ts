@@ -1,5 +1,5 @@
 import {CliError} from '../base/errors.ts'
-import {compareIntegers, type Integer, perSecond, plus} from '../base/integers.ts'
+import {compareValues, type Integer, perSecond, plus} from '../base/integers.ts'
 import {NatsCommand} from '../command.ts'
 import {count, duration, Flags, withFallbacks} from '../flags/flags.ts'
 import {bytes, counted, dateTime, goDuration, number} from '../output/human.ts'
@@ -56,7 +56,7 @@ export function largestFirst<T extends {name: string}>(
 ): T[] {
   const [, value] = orders[sort]!
   const sorted = rows.toSorted(
-    (a, b) => compareIntegers(value(b), value(a)) || (a.name < b.name ? -1 : 1),
+    (a, b) => compareValues(value(b), value(a)) || (a.name < b.name ? -1 : 1),
   )
   return limit === 0 ? sorted : sorted.slice(0, limit)
 }

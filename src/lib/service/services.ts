@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
+import {compareValues} from '../base/integers.ts'
 import {quote} from '../base/text.ts'
 import {tryJson} from '../jetstream/api.ts'
 import type {HeaderList, Message} from '../message/headers.ts'
@@ -106,9 +107,11 @@ export class Services {
   ): Promise<{instances: Answers[V][]; faults: string[]}> {
     const instances: Answers[V][] = []
     const faults = await this.ask(verb, whose, (instance) => void instances.push(instance))
-    const compare = (a: string, b: string) => Number(a > b) - Number(a < b)
     instances.sort(
-      (a, b) => compare(a.name, b.name) || compare(a.version, b.version) || compare(a.id, b.id),
+      (a, b) =>
+        compareValues(a.name, b.name) ||
+        compareValues(a.version, b.version) ||
+        compareValues(a.id, b.id),
     )
     return {instances, faults}
   }

@@ -16,14 +16,8 @@ import {isolate} from './isolation.ts'
 import {readHistory} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
 import {hasSwitch, isSwitch} from './switches.ts'
-import {
-  getWordText,
-  type PipelineStep,
-  parseLine,
-  unquote,
-  withoutProgram,
-  wordsBefore,
-} from './syntax.ts'
+import {type PipelineStep, parseLine, withoutProgram, wordsBefore} from './syntax.ts'
+import {getWordText, unquote} from './words.ts'
 
 /** Commands of the shell itself, with their arguments and descriptions. */
 const OWN: {[name: string]: [string, string]} = {

@@ -1,4 +1,4 @@
-import {type Integer, largest} from '../base/integers.ts'
+import {compareValues, type Integer, largest} from '../base/integers.ts'
 import {ApiError} from '../jetstream/api.ts'
 import {clusterRows} from '../jetstream/cluster-info.ts'
 import {
@@ -27,7 +27,7 @@ const RETENTION: Record<string, string> = {
 }
 
 export const byName = (a: {name: string}, b: {name: string}): number =>
-  Number(a.name > b.name) - Number(a.name < b.name)
+  compareValues(a.name, b.name)
 
 /** `src1.a to x.a`, `src1.b untransformed` */
 export const renderTransform = ({src, dest}: Transform) =>

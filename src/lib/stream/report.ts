@@ -1,4 +1,4 @@
-import {compareIntegers, type Integer} from '../base/integers.ts'
+import {compareValues} from '../base/integers.ts'
 import {peerNames} from '../jetstream/cluster-info.ts'
 import {apiLevel, emptyColumns} from '../jetstream/config/metadata.ts'
 import type {SourceState, StreamInfo, Subject} from '../jetstream/streams.ts'
@@ -20,9 +20,8 @@ export const ORDERS = {
 
 export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): StreamInfo[] {
   const key = ORDERS[order]
-  const compare = (a: string | Integer, b: string | Integer) => Number(a > b) - Number(a < b)
   return streams.toSorted(
-    (a, b) => compare(key(a), key(b)) || compare(a.config.name, b.config.name),
+    (a, b) => compareValues(key(a), key(b)) || compareValues(a.config.name, b.config.name),
   )
 }
 
@@ -150,7 +149,7 @@ export function renderStreams(title: string, streams: StreamInfo[]): Span {
   const rows = streams
     .toSorted(
       (a, b) =>
-        compareIntegers(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1),
+        compareValues(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1),
     )
     .map((info) => {
       const {config, created, state} = info

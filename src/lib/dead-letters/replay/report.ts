@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
-import {compareIntegers, type Integer} from '../../base/integers.ts'
+import {compareValues, type Integer} from '../../base/integers.ts'
 import {counted, shortList} from '../../output/human.ts'
 import {groupBy} from '../group.ts'
 import {HELD_STREAM} from '../held.ts'
@@ -68,7 +68,7 @@ export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): R
       messages: loss.messages,
       estimated: loss.estimated !== undefined,
     })),
-    remaining: [...unread, ...unresolved].sort((a, b) => compareIntegers(a.id, b.id)),
+    remaining: [...unread, ...unresolved].sort((a, b) => compareValues(a.id, b.id)),
   }
 }
 

@@ -1,4 +1,4 @@
-import {compareIntegers} from '../../base/integers.ts'
+import {compareValues} from '../../base/integers.ts'
 import {age, bytes, localTime, number, serverClock} from '../../output/human.ts'
 import type {Row, Section} from '../../output/record.ts'
 import {type Span, styled, type Text} from '../../output/sanitize.ts'
@@ -46,7 +46,7 @@ export async function listBuckets(
       const bucket = toBucketName(kind, info.config.name)
       return bucket === undefined ? [] : [{bucket, ...info}]
     })
-    .sort((a, b) => compareIntegers(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
+    .sort((a, b) => compareValues(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
 
   const missing = describeMissing(listing, (stream) => toBucketName(kind, stream))
 

@@ -1,4 +1,4 @@
-import {compareIntegers, type Integer, least, minus, plus} from '../../base/integers.ts'
+import {compareValues, type Integer, least, minus, plus} from '../../base/integers.ts'
 import type {Fetched, Getter} from './getter.ts'
 
 /** Concurrent requests for each subject. */
@@ -36,7 +36,7 @@ export async function* getBatches(
     const taken = cursors.flatMap((cursor) => cursor.takeBefore(next))
     const unique = new Map(taken.map((message) => [message.delivered.sequence, message]))
     const batch = [...unique.values()].sort((a, b) =>
-      compareIntegers(a.delivered.sequence, b.delivered.sequence),
+      compareValues(a.delivered.sequence, b.delivered.sequence),
     )
     if (batch.length > 0) yield batch
   }
