@@ -92,15 +92,16 @@ export async function startCluster(
   const servers = started.map((server) => controls(server, server.options))
 
   const url = servers.map((server) => server.url).join(',')
-  if (options.config === undefined) {
-    // Wait until the meta leader has received the available storage of all servers.
-    const {createStream, api, nc} = await connectTo(url)
-    await createStream('READY', {num_replicas: size, storage: 'memory'})
-    await api('STREAM.DELETE.READY')
-    await nc.close()
-  }
-
+  if (options.config === undefined) await waitForPlacement(url, size)
   return Object.assign(servers, {url, nats: nats.on(() => url)})
+}
+
+/** Waits until the meta leader has received the available storage of this many servers. */
+export async function waitForPlacement(url: string, replicas: number): Promise<void> {
+  const {createStream, api, nc} = await connectTo(url)
+  await createStream('READY', {num_replicas: replicas, storage: 'memory'})
+  await api('STREAM.DELETE.READY')
+  await nc.close()
 }
 
 /** An account of a shared server. Accounts do not see each other's data. */

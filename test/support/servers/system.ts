@@ -1,7 +1,13 @@
 import {createInbox} from '@nats-io/nats-core'
 import {type Nats, nats} from '../run/cli.ts'
 import {connectTo, until} from './client.ts'
-import {freePorts, startServer, type TestServer, type TestServerOptions} from './server.ts'
+import {
+  freePorts,
+  startServer,
+  type TestServer,
+  type TestServerOptions,
+  waitForPlacement,
+} from './server.ts'
 
 /**
  * Servers with a system account, SYS, and an account with JetStream, APP. `nats` runs the program
@@ -77,6 +83,10 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
   const url = as('sys')
   const appUrl = as('app')
   await formed(servers, url, appUrl)
+  await waitForPlacement(
+    appUrl,
+    Math.min(3, members.filter((cluster) => cluster === names[0]).length),
+  )
   return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
 }
 
