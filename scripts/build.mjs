@@ -26,18 +26,7 @@
 // Everything is CommonJS because V8's code cache (src/loader.ts) works on scripts. esbuild splits
 // chunks only for ES modules, so each file is converted to CommonJS afterwards.
 import {createHash} from 'node:crypto'
-import {
-  lstat,
-  mkdir,
-  readdir,
-  readFile,
-  readlink,
-  rename,
-  rm,
-  symlink,
-  utimes,
-  writeFile,
-} from 'node:fs/promises'
+import {mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile} from 'node:fs/promises'
 import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
 import {bundling} from './bundling.mjs'
@@ -61,7 +50,6 @@ const SEPARATE = [
   'completion/names',
   'lib/shell/isolation',
 ].map((path) => ({in: join(root, `src/${path}.ts`), out: basename(path)}))
-const DAY_MS = 86_400_000
 /** Placeholder in main.cjs for the ID of the build, which depends on the content of main.cjs. */
 const ID_PLACEHOLDER = '0'.repeat(16)
 
@@ -136,8 +124,7 @@ async function put(name, text) {
 
 /**
  * Makes a build the current one by renaming main.cjs. A command that starts at that moment uses
- * either the old or the new build. The old one is kept for a day, because running commands load
- * files from it.
+ * either the old or the new build.
  */
 async function install({id, main, packages}) {
   await mkdir(dist, {recursive: true})
@@ -154,15 +141,19 @@ async function install({id, main, packages}) {
   await link(id)
 }
 
-/** Links dist/commands to the current build, and marks the previous one as replaced now. */
+/** The ID of the build that dist/commands links to. */
+const readCurrentId = () =>
+  readlink(join(dist, 'commands')).then(
+    (path) => basename(dirname(path)),
+    () => undefined,
+  )
+
+/** Links dist/commands to a build. */
 async function link(id) {
   const path = join(dist, 'commands')
-  const old = await readlink(path).catch(() => undefined)
-  if (old === join(id, 'commands')) return
-
-  const now = new Date()
-  if (old) await utimes(join(dist, dirname(old)), now, now).catch(() => {})
-  else await rm(path, {recursive: true, force: true})
+  const current = await readCurrentId()
+  if (current === id) return
+  if (!current) await rm(path, {recursive: true, force: true})
 
   const temporary = join(dist, `.commands.${process.pid}`)
   await symlink(join(id, 'commands'), temporary, 'junction')
@@ -172,21 +163,22 @@ async function link(id) {
   await rename(temporary, path)
 }
 
-/** Removes builds replaced more than a day ago. */
-async function prune(id) {
-  const current = ['main.cjs', 'THIRD-PARTY.txt', 'bundled.json', '.npmignore', 'commands', id]
-  for (const name of (await readdir(dist)).filter((name) => !current.includes(name))) {
-    const {mtimeMs} = await lstat(join(dist, name))
-    if (Date.now() - mtimeMs > DAY_MS) await rm(join(dist, name), {recursive: true, force: true})
+/** Removes all builds except the given ones. */
+async function prune(ids) {
+  const builds = (await readdir(dist)).filter((name) => /^[0-9a-f]{16}$/.test(name))
+  for (const name of builds.filter((name) => !ids.includes(name))) {
+    await rm(join(dist, name), {recursive: true, force: true})
   }
 }
 
 await rm(staging, {recursive: true, force: true})
 try {
   const staged = await stage()
+  const previous = await readCurrentId()
   await install(staged)
   await writeManPages(root, join(dist, staged.id))
-  await prune(staged.id)
+  // Commands that are running still load files of the previous build.
+  await prune([staged.id, previous])
 } finally {
   await rm(staging, {recursive: true, force: true})
 }

@@ -1,6 +1,5 @@
-// Writes oclif.manifest.json for oclif's tools, and lists the man pages in package.json, because
-// npm installs only listed ones.
-import {readdir, readFile, writeFile} from 'node:fs/promises'
+// Writes oclif.manifest.json for oclif's tools.
+import {readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {pathToFileURL} from 'node:url'
 import {Plugin} from '@oclif/core'
@@ -61,10 +60,4 @@ function formatManifest({version, commands}) {
 if (import.meta.url === pathToFileURL(process.argv[1]).href) {
   const root = join(import.meta.dirname, '..')
   await writeFile(join(root, 'oclif.manifest.json'), formatManifest(await readManifest(root)))
-  const file = join(root, 'package.json')
-  const man = (await readdir(join(root, 'man'))).sort().map((name) => `man/${name}`)
-  await writeFile(
-    file,
-    `${JSON.stringify({...JSON.parse(await readFile(file, 'utf8')), man}, null, 2)}\n`,
-  )
 }

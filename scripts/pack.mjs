@@ -7,7 +7,7 @@ const root = join(import.meta.dirname, '..')
 
 /**
  * Creates the npm package of the current build. Its package.json has no scripts, because npm warns
- * about them.
+ * about them, and lists the man pages, because npm links only listed ones.
  *
  * @param {string} destination the folder for the package
  * @returns {{name: string, filename: string, files: {path: string}[]}} npm's description of it
@@ -18,7 +18,8 @@ export function packNpm(destination) {
     const {files} = pack(['--dry-run', '--ignore-scripts'], root)
     for (const {path} of files) cpSync(join(root, path), join(folder, path))
     const {scripts, ...published} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-    writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
+    const man = files.map(({path}) => path).filter((path) => path.startsWith('man/'))
+    writeFileSync(join(folder, 'package.json'), `${JSON.stringify({...published, man}, null, 2)}\n`)
     return pack(['--pack-destination', destination], folder)
   } finally {
     rmSync(folder, {recursive: true, force: true})

@@ -7,7 +7,6 @@ import {
   realpathSync,
   statSync,
   symlinkSync,
-  utimesSync,
   writeFileSync,
 } from 'node:fs'
 import {basename, dirname, join} from 'node:path'
@@ -54,7 +53,7 @@ function project() {
 
 // Each test builds several times, which takes minutes on a busy machine.
 describe('a build', {timeout: 900_000}, () => {
-  test('replaces the previous one while commands start and run, and keeps it for a day', async () => {
+  test('replaces the previous one while commands start and run', async () => {
     const {build, change, builds, dist, bin, root} = project()
     const [first] = builds()
     const {ino} = statSync(dist)
@@ -109,9 +108,7 @@ describe('a build', {timeout: 900_000}, () => {
       ].sort(),
     )
 
-    // Unchanged sources create the same build, and old builds are removed after a day.
-    const yesterday = new Date(Date.now() - 25 * 3_600_000)
-    for (const name of builds()) utimesSync(join(dist, name), yesterday, yesterday)
+    // Unchanged sources create the same build.
     await build()
     expect(builds()).toEqual([current])
   })

@@ -132,6 +132,7 @@ describe('installed from the packed tarball', () => {
 
     const published = JSON.parse(readFileSync(join(modules, packed.name, 'package.json'), 'utf8'))
     expect(published).not.toHaveProperty('scripts')
+    expect(published.man).toContain('man/nats-stream-add.1')
     if (!isWindows) {
       expect(existsSync(join(prefix, 'share', 'man', 'man1', 'nats-stream-add.1'))).toBe(true)
     }

@@ -1,6 +1,7 @@
 import {createHash} from 'node:crypto'
 import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
+import {within} from '../lib/base/timer.ts'
 import {openConnection} from '../lib/connection/connect.ts'
 import {contextInUse} from '../lib/connection/context/store.ts'
 import {withSystemLogin} from '../lib/connection/exec-login.ts'
@@ -62,11 +63,10 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   if (cached && cached.age < FRESH_MS) return cached.names
 
   const found = new Set<string>()
-  const late = new Promise<false>((resolve) => void setTimeout(resolve, MAX_WAIT_MS, false))
-  const isComplete = await Promise.race([
+  const isComplete = await within(
+    MAX_WAIT_MS,
     requestNames(settings, kind, place, found).catch(() => false),
-    late,
-  ])
+  )
   const names = [...found].filter(Boolean)
   if (isComplete) writeCache(file, names)
   return isComplete || names.length > 0 ? names : (cached?.names ?? [])

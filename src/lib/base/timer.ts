@@ -34,7 +34,7 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
 
     const aborted = () => {
       cancel()
-      reject(signal!.reason)
+      reject(signal?.reason)
     }
 
     const cancel = after(ms, () => {
@@ -42,5 +42,13 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
       resolve()
     })
     signal?.addEventListener('abort', aborted, {once: true})
+  })
+}
+
+/** Waits for work, but at most `ms` milliseconds. Returns undefined if the work is late. */
+export function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const cancel = after(ms, () => resolve(undefined))
+    work.then(resolve, reject).finally(cancel)
   })
 }

@@ -1,4 +1,4 @@
-import {MAX_TIMER_MS} from '../base/timer.ts'
+import {delay} from '../base/timer.ts'
 
 /**
  * The difference between performance.now(), which starts with the thread, and the clock of the
@@ -56,18 +56,7 @@ export const pause = (ms: number, signal: AbortSignal): Promise<void> => until(c
 
 /** Waits with a timer, for at least a millisecond, or until the signal is aborted. */
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) return resolve()
-
-    const end = () => {
-      clearTimeout(timer)
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-
-    const timer = setTimeout(end, Math.min(Math.max(ms, 1), MAX_TIMER_MS))
-    signal.addEventListener('abort', end)
-  })
+  delay(Math.max(ms, 1), signal).catch(() => {})
 
 export const whenAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {

@@ -331,10 +331,10 @@ export class Browser {
     if (notice || (isDrawn && fault)) return red(this.folded(notice || fault))
     if (!problem) return ''
 
-    const {severity, text} = problem
+    const {severity, evidence} = problem
     return severity === 'critical'
-      ? red(this.folded(`CRITICAL: ${text}`))
-      : yellow(this.folded(`WARNING: ${text}`))
+      ? red(this.folded(`CRITICAL: ${evidence}`))
+      : yellow(this.folded(`WARNING: ${evidence}`))
   }
 
   /** Breaks a text into the lines for the status. */

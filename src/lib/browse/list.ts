@@ -1,6 +1,7 @@
 import {compareValues, type Integer} from '../base/integers.ts'
 import {isPattern} from '../kv/entry.ts'
 import {covers} from '../message/subject.ts'
+import type {Problem} from '../output/findings.ts'
 import {number} from '../output/human.ts'
 import {type ListLayout, renderList} from '../output/list.ts'
 import type {Styles, Text} from '../output/sanitize.ts'
@@ -10,7 +11,6 @@ import {
   getScrollDistance,
   type KeyAction,
   type Prompt,
-  type RowProblem,
   type Size,
   type View,
 } from './view.ts'
@@ -19,7 +19,7 @@ export type Item = {
   /** Identifies the item when the list changes. */
   name: string
   cells: Cell[]
-  problem?: RowProblem | undefined
+  problem?: Problem | undefined
   /** Returns the page of the item, or does something else. */
   open?: () => BrowsePage | undefined
   actions?: KeyAction[]
@@ -94,7 +94,7 @@ export class ListView implements View {
     return this.source.orders.length > 1 ? [`s: sort by ${this.source.orders.join(', ')}`] : []
   }
 
-  get problem(): RowProblem | undefined {
+  get problem(): Problem | undefined {
     return this.item?.problem
   }
 
@@ -204,10 +204,8 @@ export function sortBy<T>(
  *
  * @param size decides between equal ones
  */
-export const byProblem = (
-  problem: RowProblem | undefined,
-  size: Integer = 0,
-): [Integer, Integer] => (problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0])
+export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Integer, Integer] =>
+  problem ? [problem.severity === 'critical' ? 2 : 1, size] : [0, 0]
 
 /**
  * Whether a name matches a pattern with wildcards (`orders.*`), or contains another text, ignoring

@@ -18,6 +18,7 @@ import {hasOnlyDeadLetters} from '../jetstream/dead-letters.ts'
 import {isSystemStream} from '../jetstream/name.ts'
 import {unreachable} from '../jetstream/pages.ts'
 import {type StreamInfo, streamInfo, streamNames, streamSubjects} from '../jetstream/streams.ts'
+import type {Problem} from '../output/findings.ts'
 import {worstFirst} from '../output/findings.ts'
 import {number, bytes as size} from '../output/human.ts'
 import {sparkline} from '../output/progress.ts'
@@ -41,7 +42,6 @@ import {
   formatCommandLine,
   type KeyAction,
   problemCell,
-  type RowProblem,
 } from './view.ts'
 
 /**
@@ -209,14 +209,14 @@ export const getLeader = (cluster: ClusterInfo | null | undefined): string =>
   cluster?.name ? (cluster.leader ?? 'none') : ''
 
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
-export function findWorstProblem({info, consumers, problem}: Known): RowProblem | undefined {
-  if (!info) return {severity: 'critical', text: problem ?? ''}
+export function findWorstProblem({info, consumers, problem}: Known): Problem | undefined {
+  if (!info) return {severity: 'critical', evidence: problem ?? ''}
   const silent = consumers.find(({created}) => !created)
-  if (silent) return {severity: 'critical', text: `${silent.name} cannot be reached`}
+  if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
   const [worst] = worstFirst(findProblems(createLintSetup(info, consumers), URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
-  return {severity, text: consumer ? `${consumer} ${evidence}` : evidence}
+  return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}
 }
 
 export function streamList(api: JetStreamApi, decoder: Decoder): BrowsePage {
@@ -376,12 +376,11 @@ Press a to create one, or tab for the messages.`,
   })
 }
 
-function problemOfConsumer(info: ConsumerInfo): RowProblem | undefined {
+function problemOfConsumer(info: ConsumerInfo): Problem | undefined {
   if (!info.created) {
-    return {severity: 'critical', text: 'cannot be reached: it has no leader, or is too slow'}
+    return {severity: 'critical', evidence: 'cannot be reached: it has no leader, or is too slow'}
   }
-  const [worst] = worstFirst(consumerProblems(info))
-  return worst && {severity: worst.severity, text: worst.evidence}
+  return worstFirst(consumerProblems(info))[0]
 }
 
 /**

@@ -136,7 +136,7 @@ export function serverList(servers: Servers): BrowsePage {
         slow_consumers > 0
           ? {
               severity: 'warning',
-              text: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`,
+              evidence: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`,
             }
           : undefined,
       open: () => createPage(name, () => new TextView(() => describe(id))),

@@ -1,5 +1,5 @@
 import {quoteForShell} from '../base/text.ts'
-import type {Severity} from '../output/findings.ts'
+import type {Problem} from '../output/findings.ts'
 import type {Styles, Text} from '../output/sanitize.ts'
 
 /** Columns and lines of the part of the window that a view fills. */
@@ -49,12 +49,9 @@ export type Prompt = {
   apply: (text: string, interrupt: AbortSignal) => void | Promise<void>
 }
 
-/** What is wrong with an item, such as `W has 5 unacknowledged messages …`. */
-export type RowProblem = {severity: Severity; text: string}
-
 /** The text of a problem in a list. Its marks show the severity without colours, too. */
-export const problemCell = (problem: RowProblem | undefined): string =>
-  problem ? `${problem.severity === 'critical' ? '!!' : '!'} ${problem.text}` : ''
+export const problemCell = (problem: Problem | undefined): string =>
+  problem ? `${problem.severity === 'critical' ? '!!' : '!'} ${problem.evidence}` : ''
 
 /** The content below the title. */
 export interface View {
@@ -65,7 +62,7 @@ export interface View {
   /** Other keys, for the help: `s: sort by name, lag`. */
   readonly keys: string[]
   /** What is wrong with the selected item. */
-  readonly problem?: RowProblem | undefined
+  readonly problem?: Problem | undefined
   /** Whether something was read, so that keys can move in it. */
   readonly isReady: boolean
   /** What to do if there is nothing to show. */

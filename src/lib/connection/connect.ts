@@ -1,5 +1,6 @@
 import type {Authenticator, NatsConnection, Status} from '@nats-io/nats-core'
 import {CliError} from '../base/errors.ts'
+import {within} from '../base/timer.ts'
 import {counted, duration} from '../output/human.ts'
 import {Client, type ClientOptions} from '../wire/client.ts'
 import {isConfirmed} from '../wire/connection.ts'
@@ -201,15 +202,8 @@ function shuffled<T>(items: T[]): T[] {
  */
 export async function closeConnection(connection: NatsConnection, timeout = 1000): Promise<void> {
   if (connection.isClosed()) return
-  if (isConnected(connection) && !isConfirmed(connection)) await within(timeout, connection.flush())
-  if (!connection.isClosed()) await within(timeout / 4, connection.close())
-}
 
-async function within(ms: number, work: Promise<unknown>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, ms)
-  })
-  await Promise.race([work.catch(() => {}), late])
-  clearTimeout(timer)
+  const wait = (ms: number, work: Promise<void>) => within(ms, work).catch(() => {})
+  if (isConnected(connection) && !isConfirmed(connection)) await wait(timeout, connection.flush())
+  if (!connection.isClosed()) await wait(timeout / 4, connection.close())
 }

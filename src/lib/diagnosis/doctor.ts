@@ -2,9 +2,9 @@ import {CliError} from '../base/errors.ts'
 import {
   type Finding,
   type Note,
-  type Problem,
   renderFindings,
   type Severity,
+  type Violation,
   worstFirst,
 } from '../output/findings.ts'
 import {counted, number} from '../output/human.ts'
@@ -29,7 +29,7 @@ type Check = {
   /** The effect of the problem, if the title does not say it. */
   why?: string
   more: string
-  find: (system: System, thresholds: Thresholds) => Problem[]
+  find: (system: System, thresholds: Thresholds) => Violation[]
 }
 
 /** @param more the subcommand of `nats server` that shows details */

@@ -1,6 +1,6 @@
 import {MAX_LAG} from '../jetstream/cluster-info.ts'
 import {limitReports, unrecorded} from '../jetstream/dead-letters.ts'
-import type {Problem} from '../output/findings.ts'
+import type {Violation} from '../output/findings.ts'
 import {bytes, counted, duration} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {
@@ -35,7 +35,7 @@ type Servers = Pick<System, 'servers'>
 export const ofServers = (
   {servers}: Servers,
   find: (server: ServerFacts) => string | false | undefined,
-): Problem[] =>
+): Violation[] =>
   servers.flatMap((server) => {
     const evidence = find(server)
     return evidence ? [{object: server.name, evidence}] : []
@@ -51,7 +51,7 @@ export const nearLimits = (
   spaces: {[name: string]: Space},
   usage: number,
   show: (value: number) => string = bytes,
-): Problem[] =>
+): Violation[] =>
   Object.entries(spaces).flatMap(([name, space]) => {
     if (!isNear(space, usage)) return []
     const evidence = `${name}: ${describeSpace(space, show)}`
@@ -61,7 +61,7 @@ export const nearLimits = (
 export const nearStorageLimits = (
   {servers}: Servers,
   usage: {memory: number; storage: number},
-): Problem[] =>
+): Violation[] =>
   servers.flatMap(({name, jetstream}) => {
     if (!jetstream) return []
     const {memory, storage} = jetstream
@@ -76,7 +76,7 @@ export const expiringCertificates = (
   {servers}: Servers,
   now: number,
   limits: {warning: number; critical: number},
-): Problem[] =>
+): Violation[] =>
   servers.flatMap(({name: object, certificates}) =>
     certificates
       .filter(({expires}) => expires - now < limits.warning)
@@ -88,28 +88,28 @@ export const expiringCertificates = (
   )
 
 /** @param share of all cores, from 0 to 1 */
-export const busyServers = (system: Servers, share: number): Problem[] =>
+export const busyServers = (system: Servers, share: number): Violation[] =>
   ofServers(
     system,
     ({load, cores}) =>
       load >= share && `uses ${Math.round(load * 100)}% of ${counted(cores, 'core')}`,
   )
 
-export const slowConsumers = (system: Servers): Problem[] =>
+export const slowConsumers = (system: Servers): Violation[] =>
   ofServers(
     system,
     ({slowConsumers: count, uptime}) =>
       count > 0 && `${counted(count, 'slow consumer')} since it started ${duration(uptime)} ago`,
   )
 
-export const openMonitoring = (system: Servers): Problem[] =>
+export const openMonitoring = (system: Servers): Violation[] =>
   ofServers(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
 
 /**
  * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
  * that is known to other servers and did not answer.
  */
-export function silentServers({servers, faults, routes, gateways, meta}: System): Problem[] {
+export function silentServers({servers, faults, routes, gateways, meta}: System): Violation[] {
   const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
   // A server that hangs keeps its connections.
   const connected = [...routes.values()].flatMap((remotes) =>
@@ -142,7 +142,7 @@ export function silentServers({servers, faults, routes, gateways, meta}: System)
 }
 
 /** Finds pairs of servers without a route, so that messages of one do not reach the other. */
-export const missingRoutes = ({servers, routes}: System): Problem[] =>
+export const missingRoutes = ({servers, routes}: System): Violation[] =>
   servers.flatMap((one, i) =>
     servers.slice(i + 1).flatMap((other) => {
       const there = routes.get(one.id)
@@ -155,7 +155,7 @@ export const missingRoutes = ({servers, routes}: System): Problem[] =>
     }),
   )
 
-export const missingGateways = ({servers, gateways}: System): Problem[] =>
+export const missingGateways = ({servers, gateways}: System): Violation[] =>
   servers.flatMap(({id, name, gateways: configured}) => {
     const connected = gateways.get(id)
     const missing = connected ? configured.filter((cluster) => !connected.has(cluster)) : []
@@ -165,14 +165,14 @@ export const missingGateways = ({servers, gateways}: System): Problem[] =>
     }))
   })
 
-export const unhealthyServers = ({unhealthy}: System): Problem[] =>
+export const unhealthyServers = ({unhealthy}: System): Violation[] =>
   unhealthy.map(({server, status, reasons: [first = status, ...more]}) => ({
     object: server,
     evidence: more.length > 0 ? `${first}, and ${counted(more.length, 'other problem')}` : first,
   }))
 
 /** Compares each clock with the median, and allows for the time that the answers took. */
-export function wrongClocks(system: System): Problem[] {
+export function wrongClocks(system: System): Violation[] {
   const {servers} = system
   const center = ({ahead}: ServerFacts) => ahead.least + ahead.most
   const middle = servers.toSorted((a, b) => center(a) - center(b))[
@@ -190,7 +190,7 @@ export function wrongClocks(system: System): Problem[] {
 }
 
 /** Compares each version with the most common one. */
-export function differentVersions(system: System): Problem[] {
+export function differentVersions(system: System): Violation[] {
   const {servers} = system
   const countSameVersion = ({version}: ServerFacts) =>
     servers.filter((other) => other.version === version).length
@@ -208,7 +208,7 @@ export function differentVersions(system: System): Problem[] {
 export function withoutQuorum(
   object: string,
   {leader, members, size, peers}: RaftGroup,
-): Problem[] {
+): Violation[] {
   const quorum = Math.floor(size / 2) + 1
   const online = leader ? 1 + peers.filter(({isOnline}) => isOnline).length : members.length
   if (leader && online >= quorum) return []
@@ -230,14 +230,14 @@ function laggingPeers({leader, peers}: RaftGroup): {name: string; lag: string}[]
   })
 }
 
-export const laggingMembers = ({meta}: System): Problem[] =>
+export const laggingMembers = ({meta}: System): Violation[] =>
   [...meta.values()].flatMap(laggingPeers).map(({name, lag}) => ({object: name, evidence: lag}))
 
 /**
  * Reports replicas of streams that are offline or behind. Those of consumers, which are on the same
  * servers, are only reported if the stream itself has no such replica.
  */
-export const laggingReplicas = ({streams}: System): Problem[] =>
+export const laggingReplicas = ({streams}: System): Violation[] =>
   streams.flatMap((stream) => {
     const lagging = laggingPeers(stream)
     if (lagging.length === 0) {
@@ -252,7 +252,7 @@ export const laggingReplicas = ({streams}: System): Problem[] =>
     }))
   })
 
-export const waitingRequests = (system: System): Problem[] =>
+export const waitingRequests = (system: System): Violation[] =>
   ofServers(system, ({jetstream: {pending} = {pending: 0}}) => {
     return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
   })
@@ -260,7 +260,7 @@ export const waitingRequests = (system: System): Problem[] =>
 /**
  * Finds directories that two servers use, and those of servers that were removed from JetStream.
  */
-export function wrongFolders({servers, routes, meta}: System): Problem[] {
+export function wrongFolders({servers, routes, meta}: System): Violation[] {
   const remotes = [...routes.values()].flatMap((byId) => [...byId])
   const addresses = new Map(remotes.map(([id, {address}]) => [id, address]))
   return servers.flatMap(({name: object, id, jetstream}, i) => {
@@ -287,7 +287,7 @@ export function wrongFolders({servers, routes, meta}: System): Problem[] {
 }
 
 /** The problems that a check of `lint` finds in a stream and its consumers. */
-const problemsOfStream = (stream: SystemStream, check: StreamRule): Problem[] =>
+const problemsOfStream = (stream: SystemStream, check: StreamRule): Violation[] =>
   stream.problems
     .filter((problem) => problem.check === check)
     .map(({consumer, evidence, severity}) => ({
@@ -297,11 +297,11 @@ const problemsOfStream = (stream: SystemStream, check: StreamRule): Problem[] =>
     }))
 
 /** The problems that a check of `lint` finds in the streams and consumers of all accounts. */
-export const problemsOfStreams = ({streams}: System, check: StreamRule): Problem[] =>
+export const problemsOfStreams = ({streams}: System, check: StreamRule): Violation[] =>
   streams.flatMap((stream) => problemsOfStream(stream, check))
 
 /** Finds accounts whose consumers give up on messages, but that have no stream for dead letters. */
-export function withoutDeadLetters({streams}: System): Problem[] {
+export function withoutDeadLetters({streams}: System): Violation[] {
   const accounts = [...new Set(streams.map(({account}) => account))]
   return accounts.flatMap((object) => {
     const own = streams.filter(({account}) => account === object)

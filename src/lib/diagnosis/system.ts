@@ -5,7 +5,7 @@ import type {Json} from '../jetstream/api.ts'
 import {type ConsumerInfo, readConsumer} from '../jetstream/consumers.ts'
 import {effectOfLimits} from '../jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../jetstream/streams.ts'
-import type {Problem} from '../output/findings.ts'
+import type {Violation} from '../output/findings.ts'
 import type {Answer, Fault, ServerInfo} from '../system/answer.ts'
 import {conform, conformEach} from '../system/conform.ts'
 import type {Question} from '../system/servers.ts'
@@ -47,8 +47,8 @@ export type SystemStream = RaftGroup & {
   /** The urgent problems that `lint` finds. */
   problems: StreamProblem[]
   /** Reached thresholds in the metadata of the stream, and of its consumers. */
-  alerts: Problem[]
-  consumerAlerts: Problem[]
+  alerts: Violation[]
+  consumerAlerts: Violation[]
 }
 
 /** The state of all servers, which `server doctor` and `audit analyze` check. */
@@ -280,7 +280,7 @@ const findUrgentProblems = ({name, info, consumers}: SystemStream): StreamProble
     ? findProblems(createLintSetup(info, [...consumers.values()]), URGENT)
     : []
 
-const alertsIn = (object: string, statuses: CheckStatus[]): Problem[] =>
+const alertsIn = (object: string, statuses: CheckStatus[]): Violation[] =>
   statuses.flatMap(({level, text}) =>
     level === 'ok'
       ? []

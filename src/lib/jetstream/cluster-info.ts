@@ -1,5 +1,6 @@
 import {CliError, ExitCode, NotFoundError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
+import {poll} from '../base/retry.ts'
 import {delay} from '../base/timer.ts'
 import {age, counted, isTime, span} from '../output/human.ts'
 import type {Row} from '../output/record.ts'
@@ -163,15 +164,18 @@ export async function stepDown(
     Object.values(wanted).some(Boolean) ? {placement: wanted} : undefined,
   )
 
-  const end = Date.now() + Math.max(api.timeout, 5000)
-  do {
-    await delay(POLL_MS)
+  const findNewLeader = async () => {
     const now = await group.cluster(RESPONSE_MS).catch((error) => {
       if (isNotFound(error)) throw new NotFoundError(`${group.title} was deleted`)
       return undefined
     })
-    if (now?.leader && now.leader !== old) return now.leader
-  } while (Date.now() < end)
+    return now?.leader === old ? undefined : now?.leader
+  }
+
+  await delay(POLL_MS)
+  const timeout = Math.max(api.timeout, 5000)
+  const leader = await poll(findNewLeader, {timeout, interval: POLL_MS, until: Boolean})
+  if (leader) return leader
 
   throw new CliError(`${group.title} has no new leader yet`, {
     exitCode: ExitCode.Timeout,

@@ -1,4 +1,5 @@
 import {nearest} from '../base/flag-words.ts'
+import {within} from '../base/timer.ts'
 import {ApiError, findRefusedRequest, type JetStreamApi} from './api.ts'
 import {streamNames} from './streams.ts'
 
@@ -65,12 +66,8 @@ const stillDeletable = (command: string): string =>
   `none of its servers is up; you can still delete it: nats ${command}`
 
 /** Returns undefined if the response is late or an error. */
-function inTime<T>(response: Promise<T>): Promise<T | undefined> {
-  const timeout = new Promise<undefined>((resolve) =>
-    setTimeout(resolve, TIMEOUT_MS, undefined).unref(),
-  )
-  return Promise.race([response, timeout]).catch(() => undefined)
-}
+const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
+  within(TIMEOUT_MS, response).catch(() => undefined)
 
 function didYouMean(name: string, names: string[] = []): string | undefined {
   const near =

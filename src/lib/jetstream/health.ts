@@ -1,4 +1,4 @@
-import type {Severity} from '../output/findings.ts'
+import type {Problem} from '../output/findings.ts'
 import {type ClusterInfo, leaderWarning, replicaWarnings} from './cluster-info.ts'
 
 /**
@@ -17,11 +17,8 @@ export type HealthCheck =
   | 'redelivered'
   | 'paused'
 
-/**
- * `evidence` continues the name of the stream or consumer: `has no leader: …`. Critical problems
- * lose or stop messages.
- */
-export type HealthProblem = {check: HealthCheck; severity: Severity; evidence: string}
+/** Critical problems lose or stop messages. */
+export type HealthProblem = {check: HealthCheck} & Problem
 
 export const critical = (check: HealthCheck, evidence: string): HealthProblem => ({
   check,

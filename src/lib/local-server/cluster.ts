@@ -2,7 +2,7 @@ import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
 import {CliError} from '../base/errors.ts'
-import {delay} from '../base/timer.ts'
+import {poll} from '../base/retry.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 /**
@@ -111,12 +111,8 @@ async function clusterFormed(
   within: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const deadline = Date.now() + within
-  while (Date.now() < deadline) {
-    signal?.throwIfAborted()
-    if ((await hasLeader(servers)) && (await isRouted(servers))) return
-    await delay(50)
-  }
+  const isFormed = async () => (await hasLeader(servers)) && (await isRouted(servers))
+  if (await poll(isFormed, {timeout: within, interval: 50, until: Boolean, signal})) return
 
   throw new CliError(
     `the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`,

@@ -4,7 +4,7 @@ import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {CliError, isOutOfFiles} from '../base/errors.ts'
-import {delay} from '../base/timer.ts'
+import {poll} from '../base/retry.ts'
 import {background} from '../os/platform.ts'
 import {guard} from './processes.ts'
 
@@ -162,15 +162,16 @@ async function readPorts(
   gone: () => boolean,
   signal?: AbortSignal,
 ): Promise<Ports> {
-  const deadline = Date.now() + MAX_START_MS
-  while (Date.now() < deadline && !gone()) {
-    signal?.throwIfAborted()
+  const read = async (): Promise<Ports | undefined> => {
     const file = (await readdir(folder)).find((name) => name.endsWith('.ports'))
     const text = file ? await readFile(join(folder, file), 'utf8').catch(() => '') : ''
     // The file may be incomplete.
-    if (text.trimEnd().endsWith('}')) return JSON.parse(text)
-    await delay(10)
+    return text.trimEnd().endsWith('}') ? JSON.parse(text) : undefined
   }
+
+  const until = (ports: Ports | undefined) => ports !== undefined || gone()
+  const ports = await poll(read, {timeout: MAX_START_MS, interval: 10, until, signal})
+  if (ports && !gone()) return ports
   throw new CliError(`nats-server was not ready within ${MAX_START_MS / 1000} seconds`)
 }
 

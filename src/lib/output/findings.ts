@@ -22,9 +22,13 @@ export type Finding = {
 export type Note = Omit<Finding, 'severity'>
 
 /**
- * The part of a finding that a rule returns, with its own severity if it differs from the rule's.
+ * What is wrong with one object. `evidence` continues its name: `has no leader: …`. A command adds
+ * the check and the object to make it a finding.
  */
-export type Problem = Pick<Finding, 'object' | 'evidence'> & {severity?: Severity}
+export type Problem = Pick<Finding, 'severity' | 'evidence'>
+
+/** What a rule returns for each object. It has a severity if that differs from the rule's. */
+export type Violation = Pick<Finding, 'object' | 'evidence'> & Partial<Problem>
 
 /** The problem that a check looks for, and its effect. */
 export type CheckText = {title: string; why?: string}

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Integer} from '../base/integers.ts'
+import {poll} from '../base/retry.ts'
 import {delay} from '../base/timer.ts'
 import {counted, number} from '../output/human.ts'
 import type {ServerInfo} from '../system/answer.ts'
@@ -92,12 +93,13 @@ async function close({nc, timeout}: Balancing, plans: BalancePlan[], pause: numb
 
 /** The distribution after all clients have reconnected, or after the timeout. */
 async function settled(balancing: Balancing, total: number, began: number): Promise<BalancePlan[]> {
-  const end = performance.now() + balancing.timeout
-  for (;;) {
-    await delay(POLL_MS)
-    const {plans} = await planBalancing(balancing, performance.now() - began)
-    if (sumConnections(plans) >= total || performance.now() > end) return plans
-  }
+  await delay(POLL_MS)
+  const {plans} = await poll(() => planBalancing(balancing, performance.now() - began), {
+    timeout: balancing.timeout,
+    interval: POLL_MS,
+    until: ({plans}) => sumConnections(plans) >= total,
+  })
+  return plans
 }
 
 const sumConnections = (plans: BalancePlan[]) =>

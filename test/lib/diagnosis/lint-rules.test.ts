@@ -4,7 +4,7 @@ import {findProblems, RULES, type StreamRule} from '../../../src/lib/diagnosis/l
 import {
   CONSUMER,
   createLintSetup,
-  type LintProblem,
+  type LintViolation,
   type LintSetup,
   STREAM,
 } from '../../../src/lib/diagnosis/lint/setup.ts'
@@ -90,7 +90,7 @@ type Change = {
 function problems(
   rule: StreamRule,
   {config, state, cluster, mirror, consumers = [{}], twins = [], orphans = []}: Change,
-): LintProblem[] {
+): LintViolation[] {
   const stream = {
     ...STREAM_INFO,
     config: {...STREAM_INFO.config, ...config},

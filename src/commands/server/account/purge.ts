@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
 import {type Integer, plus} from '../../../lib/base/integers.ts'
+import {poll} from '../../../lib/base/retry.ts'
 import {quote} from '../../../lib/base/text.ts'
-import {delay} from '../../../lib/base/timer.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
 import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
@@ -75,14 +75,8 @@ export default class ServerAccountPurge extends NatsCommand {
  *
  * @returns the number left
  */
-async function leftAfter(timeout: number, count: () => Promise<number>): Promise<number> {
-  const end = performance.now() + timeout
-  for (;;) {
-    const left = await count()
-    if (left === 0 || performance.now() > end) return left
-    await delay(POLL_MS)
-  }
-}
+const leftAfter = (timeout: number, count: () => Promise<number>): Promise<number> =>
+  poll(count, {timeout, interval: POLL_MS, until: (left) => left === 0})
 
 type Content = {messages: Integer; bytes: Integer}
 

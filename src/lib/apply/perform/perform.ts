@@ -1,5 +1,5 @@
 import {describeError, ExitCode} from '../../base/errors.ts'
-import {delay} from '../../base/timer.ts'
+import {retry} from '../../base/retry.ts'
 import {putConsumer} from '../../consumer/config/build.ts'
 import {ApiError, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {Bucket} from '../../jetstream/bucket/keys.ts'
@@ -160,13 +160,10 @@ async function updateWhenReady(
   after: StreamConfig,
   announcement: Announcement,
 ): Promise<StreamConfig> {
-  for (const end = Date.now() + RECONFIGURING_MS; ; ) {
-    try {
-      const {config} = await updateStream(api, before, after, announcement)
-      return config
-    } catch (error) {
-      if (!isReconfiguring(error) || Date.now() > end) throw error
-      await delay(250)
-    }
-  }
+  const {config} = await retry(() => updateStream(api, before, after, announcement), {
+    timeout: RECONFIGURING_MS,
+    interval: 250,
+    shouldRetry: isReconfiguring,
+  })
+  return config
 }

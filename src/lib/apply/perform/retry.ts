@@ -1,3 +1,4 @@
+import {retry} from '../../base/retry.ts'
 import {ifFound, type JetStreamApi} from '../../jetstream/api.ts'
 
 const ATTEMPTS = 3
@@ -15,18 +16,12 @@ export const createDeadline = (api: JetStreamApi): number => Date.now() + 2 * ap
  *
  * @throws the last error
  */
-export async function retryUntil<T>(deadline: number, act: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await act()
-    } catch (error) {
-      if (attempt >= ATTEMPTS && Date.now() > deadline) throw error
-      await new Promise((resolve) =>
-        setTimeout(resolve, Math.min(FIRST_WAIT_MS * attempt, MAX_WAIT_MS)),
-      )
-    }
-  }
-}
+export const retryUntil = <T>(deadline: number, act: () => Promise<T>): Promise<T> =>
+  retry(act, {
+    timeout: deadline - Date.now(),
+    interval: (attempts) => Math.min(FIRST_WAIT_MS * attempts, MAX_WAIT_MS),
+    minAttempts: ATTEMPTS,
+  })
 
 /** Deletes a stream or consumer, until the server confirms that it does not exist. */
 export const remove = (api: JetStreamApi, request: () => Promise<unknown>): Promise<unknown> =>

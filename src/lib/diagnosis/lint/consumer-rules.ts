@@ -8,8 +8,8 @@ import {
   type Consumer,
   command,
   type Find,
-  type LintProblem,
   type LintSetup,
+  type LintViolation,
   listFilters,
   type Rule,
   rule,
@@ -21,7 +21,7 @@ const MAX_ACK_PENDING = 1000
 const MINUTE_MS = 60_000
 
 /** The evidence, and the flags that fix the consumer; or a problem with another solution. */
-type Found = [evidence: string, ...flags: string[]] | LintProblem | undefined
+type Found = [evidence: string, ...flags: string[]] | LintViolation | undefined
 
 const ofConsumers = (
   severity: Rule['severity'],

@@ -9,9 +9,9 @@ import {limitReports, unrecorded} from '../../jetstream/dead-letters.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
 import {
   type Finding,
-  type Problem,
   renderFindings,
   type Severity,
+  type Violation,
   worstFirst,
 } from '../../output/findings.ts'
 import {counted} from '../../output/human.ts'
@@ -28,7 +28,7 @@ import {
   SERVER_RULES,
   type StreamRule,
 } from './rules.ts'
-import type {LintProblem} from './setup.ts'
+import type {LintViolation} from './setup.ts'
 import {inspectStreams} from './streams.ts'
 
 const OF_ACCOUNT = {...RULES, ...ACCOUNT_RULES}
@@ -165,7 +165,7 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
 
 function toFinding(
   check: RuleName,
-  {fix, ...problem}: Problem & Pick<LintProblem, 'fix'>,
+  {fix, ...problem}: Violation & Pick<LintViolation, 'fix'>,
   {flags}: Options,
 ) {
   const {title, why, severity} = ALL[check]

@@ -2,7 +2,7 @@ import type {ConsumerInfo} from '../../jetstream/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../jetstream/streams.ts'
 import type {Severity} from '../../output/findings.ts'
 import {CONSUMER_RULES} from './consumer-rules.ts'
-import {createLintSetup, type LintProblem, type LintSetup, type Rule} from './setup.ts'
+import {createLintSetup, type LintSetup, type LintViolation, type Rule} from './setup.ts'
 import {STATE_RULES} from './state-rules.ts'
 import {STREAM_RULES} from './stream-rules.ts'
 
@@ -51,7 +51,7 @@ const SPECIFIC: {[general in StreamRule]?: StreamRule} = {
   'no-client': 'unused',
 }
 
-export type StreamProblem = LintProblem & {check: StreamRule; severity: Severity}
+export type StreamProblem = LintViolation & {check: StreamRule; severity: Severity}
 
 /**
  * Finds the problems of a stream and its consumers.

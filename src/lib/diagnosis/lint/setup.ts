@@ -1,10 +1,10 @@
 import {consumerProblems} from '../../jetstream/consumer-health.ts'
 import type {ConsumerInfo} from '../../jetstream/consumers.ts'
-import type {HealthCheck, HealthProblem} from '../../jetstream/health.ts'
+import type {HealthCheck} from '../../jetstream/health.ts'
 import {streamProblems} from '../../jetstream/stream-health.ts'
 import type {StreamInfo} from '../../jetstream/streams.ts'
 import type {Orphan} from '../../object/contents.ts'
-import type {CheckText, Problem, Severity} from '../../output/findings.ts'
+import type {CheckText, Problem, Severity, Violation} from '../../output/findings.ts'
 import {pick} from '../../system/conform.ts'
 import {monitorConsumer, monitorStream} from '../monitor.ts'
 import type {CheckVerdict} from '../status.ts'
@@ -95,7 +95,7 @@ export type Twin = {
  * A problem that `stream info` or `consumer info` reports as well, or a reached threshold in the
  * metadata.
  */
-export type StateProblem = Omit<HealthProblem, 'check'> & {
+export type StateProblem = Problem & {
   check: HealthCheck | 'thresholds'
   consumer?: string
 }
@@ -145,14 +145,14 @@ export function createLintSetup(
   }
 }
 
-export type LintProblem = Omit<Problem, 'object'> & {
+export type LintViolation = Omit<Violation, 'object'> & {
   consumer?: string
   /** Commands that solve it, each as a list of words without `nats`. */
   fix?: string[][]
 }
 
 /** @param idle milliseconds after which an unused consumer is a problem */
-export type Find = (setup: LintSetup, options: {idle: number}) => LintProblem[]
+export type Find = (setup: LintSetup, options: {idle: number}) => LintViolation[]
 
 /**
  * A rule, with the problem that it finds and its effect. Critical problems lose messages or process

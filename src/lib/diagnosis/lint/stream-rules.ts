@@ -6,7 +6,7 @@ import {isNearLimit} from '../../jetstream/stream-health.ts'
 import {covers, overlap} from '../../message/subject.ts'
 import {bytes, counted, isTime, number, serverClock, span} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
-import type {Consumer, LintedStream, LintProblem, LintSetup, Rule} from './setup.ts'
+import type {Consumer, LintedStream, LintSetup, LintViolation, Rule} from './setup.ts'
 import {command, listFilters, ORIGIN, rule} from './setup.ts'
 
 /** Recommended by the NATS documentation. */
@@ -45,7 +45,7 @@ const listConsumedSubjects = (consumer: Consumer) => {
  * The command that removes shared subjects from `consumer`; undefined if `other` does not cover
  * them completely.
  */
-function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintProblem['fix'] {
+function withoutShared(stream: string, consumer: Consumer, other: Consumer): LintViolation['fix'] {
   const others = listConsumedSubjects(other)
   const isShared = (subject: string) => others.some((one) => overlap(subject, one))
   const shared = listConsumedSubjects(consumer).filter(isShared)
@@ -64,7 +64,7 @@ function withoutShared(stream: string, consumer: Consumer, other: Consumer): Lin
  * Finds two sources that copy the same messages from a stream. The server only refuses equal
  * filters.
  */
-function doubled({config: {name, sources}}: LintedStream): LintProblem[] {
+function doubled({config: {name, sources}}: LintedStream): LintViolation[] {
   const read = sources.map((source) => conform(source as unknown, ORIGIN))
   for (const [i, one] of read.entries()) {
     for (const [j, other] of read.entries()) {
@@ -112,7 +112,7 @@ function spanning(one: string, other: string): string {
  * Finds messages that the stream copies from another domain, although a stream of its own domain
  * stores them, too.
  */
-const twice = ({twins, domain}: LintSetup): LintProblem[] =>
+const twice = ({twins, domain}: LintSetup): LintViolation[] =>
   twins.map(({subject, origin, domain: there, store: {name, subjects}}) => {
     const apart = subjects.map((own) => (overlap(own, subject) ? `${domain}.${own}` : own))
     return {

@@ -1,5 +1,6 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../base/errors.ts'
+import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {counted} from '../../output/human.ts'
 import {PipeReader} from '../../output/pipe-reader.ts'
@@ -181,13 +182,9 @@ export class Acknowledger {
     while (this.unconfirmed.length > 0) {
       const before = this.unconfirmed.length
       const progress = new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, timeout)
-        this.onConfirmed = () => {
-          clearTimeout(timer)
-          resolve()
-        }
+        this.onConfirmed = resolve
       })
-      await Promise.race([progress, this.refused])
+      await within(timeout, Promise.race([progress, this.refused]))
       if (this.unconfirmed.length === before) throw this.unsettled()
     }
 

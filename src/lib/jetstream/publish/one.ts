@@ -1,6 +1,7 @@
 import type {MsgHdrs} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
+import {retry} from '../../base/retry.ts'
 import {delay} from '../../base/timer.ts'
 import {isRefusal} from '../../connection/flush.ts'
 import {watchLife} from '../../connection/watch.ts'
@@ -115,18 +116,14 @@ const INTERVAL = 10
  *
  * @param current reads the current revision, 0 for none
  */
-export async function compareAndSet<T>(
+export function compareAndSet<T>(
   expected: Integer | undefined,
   write: () => Promise<T>,
   current: () => Promise<Integer>,
 ): Promise<T> {
-  for (const end = performance.now() + LIMIT; ; await delay(INTERVAL)) {
-    try {
-      return await write()
-    } catch (error) {
-      if (!isWrongSequence(error) || performance.now() > end || (await current()) !== expected) {
-        throw error
-      }
-    }
-  }
+  return retry(write, {
+    timeout: LIMIT,
+    interval: INTERVAL,
+    shouldRetry: async (error) => isWrongSequence(error) && (await current()) === expected,
+  })
 }

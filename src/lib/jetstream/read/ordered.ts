@@ -1,7 +1,7 @@
-import {setTimeout as delay} from 'node:timers/promises'
 import {createInbox, nuid, type Subscription} from '@nats-io/nats-core'
 import {CliError, isDenied} from '../../base/errors.ts'
 import {type Integer, readInteger} from '../../base/integers.ts'
+import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import type {Receiver} from '../../wire/receiver.ts'
@@ -144,13 +144,12 @@ export class OrderedConsumer {
     this.isClosed = true
 
     // The last message can arrive before the response to the creation, which may also be lost.
-    const late = delay(RELEASE_MS, true, {ref: false})
     const mayExist =
       this.created?.then(
         () => true,
         (error) => !isAnswer(error),
-      ) ?? false
-    if (!(await Promise.race([mayExist, late]))) return true
+      ) ?? Promise.resolve(false)
+    if ((await within(RELEASE_MS, mayExist)) === false) return true
     return removeConsumer(this.api, this.options.stream, this.name)
   }
 

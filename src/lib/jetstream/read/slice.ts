@@ -1,6 +1,6 @@
 import {isDenied, NotFoundError} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
-import {delay} from '../../base/timer.ts'
+import {retry} from '../../base/retry.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Delivered} from '../../wire/receiver.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
@@ -66,24 +66,21 @@ export async function retryRead<T>(
   position: Integer,
   work: () => Promise<T>,
 ) {
-  const giveUp = performance.now() + GIVE_UP_MS
-  for (;;) {
-    try {
-      return await work()
-    } catch (error) {
-      if (isNotFound(error)) {
-        throw new NotFoundError(
-          `the stream ${slice.stream} is gone, it was deleted while it was read`,
-          `everything up to sequence ${position} was read`,
-        )
-      }
+  const shouldRetry = (error: unknown) => {
+    if (isNotFound(error) || isDenied(error) || allowsNoConsumer(error)) return false
+    checkLiveness(api.connection)
+    return true
+  }
 
-      const isFinal = isDenied(error) || allowsNoConsumer(error)
-      if (isFinal || (slice.end !== undefined && performance.now() > giveUp)) throw error
-
-      checkLiveness(api.connection)
-      await delay(RETRY_MS)
-    }
+  try {
+    const timeout = slice.end === undefined ? Infinity : GIVE_UP_MS
+    return await retry(work, {timeout, interval: RETRY_MS, shouldRetry})
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+    throw new NotFoundError(
+      `the stream ${slice.stream} is gone, it was deleted while it was read`,
+      `everything up to sequence ${position} was read`,
+    )
   }
 }
 

@@ -1,7 +1,7 @@
 import {type FileHandle, open} from 'node:fs/promises'
-import {setTimeout as delay} from 'node:timers/promises'
 import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
 import {minus} from '../../base/integers.ts'
+import {within} from '../../base/timer.ts'
 import {ApiError, ifFound, type JetStreamApi, type Json} from '../../jetstream/api.ts'
 import {applyFlags} from '../../jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
@@ -198,8 +198,7 @@ async function finish(
     if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
 
     // The result was lost with the connection.
-    const late = delay(MAX_MISSED * api.timeout, undefined, {ref: false})
-    const restored = await Promise.race([found, late, upload.failed])
+    const restored = await within(MAX_MISSED * api.timeout, Promise.race([found, upload.failed]))
     if (!restored) throw new CliError('the server aborted the restore')
     return restored
   } finally {

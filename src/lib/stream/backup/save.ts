@@ -3,7 +3,7 @@ import {createInbox, type Msg} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {isObject} from '../../base/json.ts'
-import {delay} from '../../base/timer.ts'
+import {retry} from '../../base/retry.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {readStreamInfo, streamInfo} from '../../jetstream/streams.ts'
@@ -105,19 +105,22 @@ export async function saveStream(
  *
  * @throws the last error if that takes too long
  */
-async function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
-  for (const end = performance.now() + GIVE_UP_MS; ; await delay(PAUSE_MS)) {
-    try {
-      const {cluster} = await streamInfo(api, stream)
-      if (!cluster || cluster.leader) return
-      if (performance.now() > end) {
-        throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
-      }
-    } catch (error) {
+function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
+  const checkLeader = async () => {
+    const {cluster} = await streamInfo(api, stream).catch((error) => {
       checkLiveness(api.connection)
-      if (isNotFound(error) || api.connection.isClosed() || performance.now() > end) throw error
+      throw error
+    })
+    if (cluster && !cluster.leader) {
+      throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
     }
   }
+
+  return retry(checkLeader, {
+    timeout: GIVE_UP_MS,
+    interval: PAUSE_MS,
+    shouldRetry: (error) => !isNotFound(error) && !api.connection.isClosed(),
+  })
 }
 
 export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved): string {

@@ -1,6 +1,7 @@
-import {setTimeout as delay} from 'node:timers/promises'
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, isDenied} from '../../base/errors.ts'
+import {retry} from '../../base/retry.ts'
+import {delay, within} from '../../base/timer.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {deleteStream} from '../../jetstream/loss/requests.ts'
@@ -54,39 +55,27 @@ export async function undoRestore(
   let problem: Error | undefined
   let isLate = false
 
-  const tryRepeatedly = async (): Promise<boolean> => {
-    for (let timeout = signal.aborted ? PAUSE_MS : RESPONSE_MS; ; timeout *= 2) {
-      try {
-        return await removeStream(
-          api,
-          upload,
-          description,
-          wasComplete,
-          Math.min(timeout, api.timeout),
-        )
-      } catch (error) {
-        if (
-          isLate ||
-          error instanceof StreamChangedError ||
-          isDenied(error) ||
-          api.connection.isClosed()
-        ) {
-          throw error
-        }
+  const firstTimeout = signal.aborted ? PAUSE_MS : RESPONSE_MS
+  const remove = (attempt: number) => {
+    const timeout = Math.min(firstTimeout * 2 ** (attempt - 1), api.timeout)
+    return removeStream(api, upload, description, wasComplete, timeout)
+  }
 
-        if (!problem) delayed(error as Error)
-        problem = error as Error
-        checkLiveness(api.connection)
-        await delay(PAUSE_MS)
-      }
-    }
+  const shouldRetry = (error: unknown) => {
+    if (isLate || error instanceof StreamChangedError) return false
+    if (isDenied(error) || api.connection.isClosed()) return false
+
+    if (!problem) delayed(error as Error)
+    problem = error as Error
+    checkLiveness(api.connection)
+    return true
   }
 
   const late = deadline(signal, Math.max(REMOVE_MS, 3 * api.timeout)).then(() => {
     isLate = true
     throw problem ?? new CliError('no server answered in time')
   })
-  return Promise.race([tryRepeatedly(), late])
+  return Promise.race([retry(remove, {timeout: Infinity, interval: PAUSE_MS, shouldRetry}), late])
 }
 
 /** Resolves after `limit` milliseconds, or soon after the signal is aborted. */
@@ -116,7 +105,7 @@ async function removeStream(
       upload.end()
     }
 
-    await Promise.race([upload.concluded, delay(timeout)])
+    await within(timeout, upload.concluded)
     // A server may be about to create the stream.
     if (!exists) await delay(PAUSE_MS)
   }
