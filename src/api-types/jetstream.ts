@@ -1,9 +1,9 @@
 import type {Integer} from '../lib/base/integers.ts'
 import type {Nanoseconds, Time} from '../lib/events/server-types.ts'
-import type {Placement} from '../lib/jetstream/cluster-info.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../lib/jetstream/consumers.ts'
 import type {PubAck} from '../lib/jetstream/publish/outcome.ts'
 import type {AccountInfo} from '../lib/jetstream/requirements.ts'
+import type {Placement} from '../lib/jetstream/step-down.ts'
 
 /*
  * Requests and answers of the JetStream API. A request has no `type`, so that its title names its schema. An

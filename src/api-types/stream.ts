@@ -1,6 +1,6 @@
 import type {Integer} from '../lib/base/integers.ts'
 import type {Time} from '../lib/events/server-types.ts'
-import type {Placement} from '../lib/jetstream/cluster-info.ts'
+import type {Placement} from '../lib/jetstream/step-down.ts'
 import type {StreamConfig, StreamInfo, StreamState} from '../lib/jetstream/streams.ts'
 import type {Answer, Page, Pedantic, Success} from './jetstream.ts'
 

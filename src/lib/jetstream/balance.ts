@@ -3,7 +3,8 @@ import {number} from '../output/human.ts'
 import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 import type {JetStreamApi} from './api.ts'
-import {type ClusterInfo, listPeers, type RaftGroup, stepDown} from './cluster-info.ts'
+import {type ClusterInfo, listPeers} from './cluster-info.ts'
+import {type RaftGroup, stepDown} from './step-down.ts'
 
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
 /** Moves the leader of `name` to another server. */

@@ -3,10 +3,11 @@ import {isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import {isNotFound, type JetStreamApi, type Json} from './api.ts'
-import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
+import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
+import type {RaftGroup} from './step-down.ts'
 import {checkExists, type StreamInfo} from './streams.ts'
 
 /** Returns the given stream and consumer, or those selected from lists. */

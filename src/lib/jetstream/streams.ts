@@ -2,10 +2,11 @@ import {CliError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import {explainFailure, ifPermitted, type JetStreamApi, type Json} from './api.ts'
-import type {ClusterInfo, RaftGroup} from './cluster-info.ts'
+import type {ClusterInfo} from './cluster-info.ts'
 import {checkName} from './name.ts'
 import {checkComplete, collectPages, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
+import type {RaftGroup} from './step-down.ts'
 
 export type Transform = {src?: string; dest?: string}
 

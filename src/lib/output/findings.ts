@@ -12,7 +12,7 @@ export type Finding = {
   severity: Severity
   /** Name of the server, stream, user or other object that has the problem. */
   object: string
-  /** The figures or settings that show it. */
+  /** The figures or settings that show the problem. */
   evidence: string
   /** A command line that shows more, or solves the problem. */
   command?: string

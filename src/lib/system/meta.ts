@@ -1,6 +1,7 @@
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import {describeSource, type Settings} from '../connection/settings.ts'
-import type {PeerInfo, RaftGroup} from '../jetstream/cluster-info.ts'
+import type {PeerInfo} from '../jetstream/cluster-info.ts'
+import type {RaftGroup} from '../jetstream/step-down.ts'
 import type {Answer} from './answer.ts'
 import {conform} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'

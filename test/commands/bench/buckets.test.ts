@@ -153,7 +153,7 @@ describe('object', () => {
   test('get with --duration reads the objects before the first missing name', async () => {
     await bench(nats, `object put ${bucket('TIMED')} --msgs 2 --size 10`)
     await nats('object put TIMED --name 3', {stdin: 'x'})
-    const {run, code} = await bench(nats, 'object get --bucket TIMED --duration 300ms --clients 2')
+    const {run, code} = await bench(nats, 'object get --bucket TIMED --duration 1s --clients 2')
     expect({code, errors: run.errors}).toEqual({code: 0, errors: 0})
     expect(run.messages).toBeGreaterThan(0)
   })

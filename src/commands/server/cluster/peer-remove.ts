@@ -1,9 +1,9 @@
 import {NotFoundError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
-import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
 import {removeServer} from '../../../lib/jetstream/loss/requests.ts'
+import {stepDown} from '../../../lib/jetstream/step-down.ts'
 import {forecastRemovedServer} from '../../../lib/server/removal.ts'
 import {metaLeadership, readMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
 

@@ -1,6 +1,6 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {examples, filterFlag, force} from '../../../lib/flags/flags.ts'
-import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
+import {stepDown} from '../../../lib/jetstream/step-down.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
 import {tagsFlag} from '../../../lib/system/flags.ts'
 import {metaLeadership, readMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'

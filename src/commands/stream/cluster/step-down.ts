@@ -1,7 +1,7 @@
 import {NatsCommand} from '../../../lib/command.ts'
 import {filterFlag, force} from '../../../lib/flags/flags.ts'
-import {stepDown} from '../../../lib/jetstream/cluster-info.ts'
 import {all, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
+import {stepDown} from '../../../lib/jetstream/step-down.ts'
 import {streamGroup, streamInfo} from '../../../lib/jetstream/streams.ts'
 import {renderStreamInfo} from '../../../lib/stream/info.ts'
 
