@@ -179,7 +179,7 @@ export class LocalGroup implements ClientGroup {
     {member, client, workload}: RunningClient,
     time: RunTime,
   ): Promise<() => ClientReport> {
-    const run = client.run!
+    const run = client.currentRun
     const {tally, cancelled} = run
     const before = client.reconnects
     let failure: Described | undefined

@@ -172,6 +172,12 @@ export class BenchClient {
     return client
   }
 
+  /** `run`, for code that is only called during a run. */
+  get currentRun(): ClientRun {
+    if (!this.run) throw new Error('the client is not in a run')
+    return this.run
+  }
+
   /** Resolves when the client is connected, or `run` is over. */
   async whenConnected(run?: ClientRun): Promise<void> {
     if (!this.isConnected) {

@@ -46,6 +46,12 @@ export type BenchmarkSettings = {
   outstandingAcks?: number
 }
 
+export type SettingName = keyof BenchmarkSettings
+
+/** The settings of a kind that always has the optional settings `Has`. */
+export type SettingsWith<Has extends SettingName> = BenchmarkSettings &
+  Required<Pick<BenchmarkSettings, Has>>
+
 export type StreamPlan = {
   name: string
   /** Creates the stream if it does not exist. */

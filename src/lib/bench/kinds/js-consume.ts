@@ -2,7 +2,7 @@ import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
-export const jsConsume: BenchmarkKind = {
+export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   title: 'JetStream durable consumer (callback)',
   clients: {role: 'consumer', share: 'pool'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for.`,

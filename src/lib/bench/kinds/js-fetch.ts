@@ -2,7 +2,7 @@ import {batch, consumer, createBenchFlags, expectedSize, readStream, sleep} from
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
-export const jsFetch: BenchmarkKind = {
+export const jsFetch: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   title: 'JetStream durable consumer (fetch)',
   clients: {role: 'consumer', share: 'pool', latencyOf: 'fetch'},
   timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is that of a whole fetch.`,

@@ -3,7 +3,7 @@ import {batch, createBenchFlags, expectedSize, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'
 
-export const jsGetBatch: BenchmarkKind = {
+export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   title: 'JetStream batched direct getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'batch get'},
   timed: `${FROM_START} the last message. The latency is that of a request for a batch.`,

@@ -2,7 +2,7 @@ import {createBenchFlags, expectedSize, sleep, stream} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 
-export const jsGetSync: BenchmarkKind = {
+export const jsGetSync: BenchmarkKind<'stream'> = {
   title: 'JetStream synchronous getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last message. The latency is that of a request for one message.`,

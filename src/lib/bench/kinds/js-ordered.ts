@@ -2,7 +2,7 @@ import {batch, createBenchFlags, expectedSize, filter, readStream, sleep} from '
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planFilter, planStream} from './settings.ts'
 
-export const jsOrdered: BenchmarkKind = {
+export const jsOrdered: BenchmarkKind<'stream'> = {
   title: 'JetStream ordered ephemeral consumer',
   clients: {role: 'consumer', share: 'each'},
   timed: `${FROM_START} the last message.`,

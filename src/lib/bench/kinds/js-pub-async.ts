@@ -2,7 +2,7 @@ import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
-export const jsPubAsync: BenchmarkKind = {
+export const jsPubAsync: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream asynchronous publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
@@ -14,5 +14,5 @@ export const jsPubAsync: BenchmarkKind = {
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) =>
-    (await import('../workload/js-publish.ts')).publishToStream(options, options.plan.batch!),
+    (await import('../workload/js-publish.ts')).publishToStream(options, options.plan.batch),
 }

@@ -2,7 +2,7 @@ import {batch, createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
-export const jsPubAtomic: BenchmarkKind = {
+export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream atomic batch publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'atomic batch'},
   timed: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,

@@ -2,7 +2,7 @@ import {batch, createBenchFlags, number, publishToStream, subjectArg} from '../f
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
-export const jsPubFast: BenchmarkKind = {
+export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream fast batch publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledgement'},
   timed: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,

@@ -2,7 +2,7 @@ import {createBenchFlags, publishToStream, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 
-export const jsPubSync: BenchmarkKind = {
+export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream synchronous publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,

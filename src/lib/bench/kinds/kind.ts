@@ -1,6 +1,6 @@
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../flags.ts'
-import type {BenchmarkSettings, ClientRole} from '../plan.ts'
+import type {BenchmarkSettings, ClientRole, SettingName, SettingsWith} from '../plan.ts'
 import type {
   SetupContext,
   Workload,
@@ -17,8 +17,11 @@ type Clients = {
   latencyOf?: string
 }
 
-/** A kind of benchmark. Its command adds the summary and examples. */
-export type BenchmarkKind = {
+/**
+ * A kind of benchmark. Its command adds the summary and examples. `Has` names the optional settings
+ * that all of its plans have: the subject comes from `args`, the others from `settings`.
+ */
+export type BenchmarkKind<Has extends SettingName = never> = {
   /** Such as `Core NATS publisher`. */
   title: string
   /** The clients. Their number is `--clients`. */
@@ -34,17 +37,19 @@ export type BenchmarkKind = {
   args: Interfaces.ArgInput
   flags: Interfaces.FlagInput
   /** Settings that not all kinds have, and defaults that differ from those of other kinds. */
-  settings?(options: BenchOptions): Partial<BenchmarkSettings>
+  settings?(
+    options: BenchOptions,
+  ): Partial<BenchmarkSettings> & Required<Pick<BenchmarkSettings, Exclude<Has, 'subject'>>>
   /** Prepares the stream or bucket, once for all clients. */
-  setUp?(context: SetupContext): Promise<WorkloadSetup>
+  setUp?(context: SetupContext<Has>): Promise<WorkloadSetup>
   /** The subjects of the bucket. The `--subjects` of an agent must include them. */
-  storedOn?(plan: BenchmarkSettings): string
+  storedOn?(plan: SettingsWith<Has>): string
   /**
    * The facts that `setUp` collects for the workload. An agent checks that it receives all of them.
    */
   facts?: (keyof WorkloadFacts)[]
   /** Creates the work of one client. */
-  workload(options: WorkloadOptions): Promise<Workload>
+  workload(options: WorkloadOptions<Has>): Promise<Workload>
 
   /** The clients only receive: --size is the expected size. */
   receives?: true

@@ -2,7 +2,7 @@ import {createBenchFlags, expectedSize, keys, sleep} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket} from './settings.ts'
 
-export const kvGet: BenchmarkKind = {
+export const kvGet: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last value. The latency is that of a request for one value.`,
@@ -11,7 +11,7 @@ export const kvGet: BenchmarkKind = {
   receives: true,
   settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),
-  storedOn: ({bucket}) => `$KV.${bucket!.name}.>`,
+  storedOn: ({bucket}) => `$KV.${bucket.name}.>`,
   facts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).getKeys(options),
 }

@@ -2,7 +2,7 @@ import {createBenchFlags, keys, messageSize, newKeys, sleep, throughput} from '.
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket, planStorage} from './settings.ts'
 
-export const kvPut: BenchmarkKind = {
+export const kvPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV putter',
   clients: {role: 'putter', share: 'split', latencyOf: 'put'},
   timed: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
@@ -17,7 +17,7 @@ export const kvPut: BenchmarkKind = {
     },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingKeys(context),
-  storedOn: ({bucket}) => `$KV.${bucket!.name}.>`,
+  storedOn: ({bucket}) => `$KV.${bucket.name}.>`,
   facts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).putKeys(options),
 }

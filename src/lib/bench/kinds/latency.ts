@@ -14,7 +14,7 @@ import {getMessageCount} from './settings.ts'
 const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
 
 /** `bench latency`, and `latency` between two servers. */
-export const latency: BenchmarkKind = {
+export const latency: BenchmarkKind<'subject'> = {
   title: 'Core NATS latency',
   clients: {role: 'requester', share: 'split', latencyOf: 'round trip'},
   timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,

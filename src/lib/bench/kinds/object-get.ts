@@ -2,7 +2,7 @@ import {createBenchFlags, objectSize, objects} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore} from './settings.ts'
 
-export const objectGet: BenchmarkKind = {
+export const objectGet: BenchmarkKind<'bucket'> = {
   title: 'JetStream object getter',
   clients: {role: 'getter', share: 'split', latencyOf: 'get'},
   timed: `${FROM_START} the last byte of the last object, its digest verified. The latency is that of a whole object.`,
@@ -20,7 +20,7 @@ export const objectGet: BenchmarkKind = {
     bucket: planObjectStore(options),
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
-  storedOn: ({bucket}) => `$O.${bucket!.name}.>`,
+  storedOn: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).getObjects(options),
 }

@@ -2,7 +2,7 @@ import {createBenchFlags, newObjects, objects} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore, planStorage} from './settings.ts'
 
-export const objectPut: BenchmarkKind = {
+export const objectPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream object putter',
   clients: {role: 'putter', share: 'split', latencyOf: 'put'},
   timed: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
@@ -21,7 +21,7 @@ export const objectPut: BenchmarkKind = {
     },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
-  storedOn: ({bucket}) => `$O.${bucket!.name}.>`,
+  storedOn: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).putObjects(options),
 }

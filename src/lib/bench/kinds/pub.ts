@@ -1,7 +1,7 @@
 import {createBenchFlags, publish, subjectArg} from '../flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
-export const pub: BenchmarkKind = {
+export const pub: BenchmarkKind<'subject'> = {
   title: 'Core NATS publisher',
   clients: {role: 'publisher', share: 'split', latencyOf: 'flush round trip'},
   timed: `${FROM_START} the PONG behind the last message: a message counts when the server has received it. The latency is that of a PING behind some blocks of messages (with a rate: from when the first of them was due) to its PONG.`,

@@ -2,7 +2,7 @@ import {createBenchFlags, MAX_CLIENTS, number, publish, subjectArg} from '../fla
 import {STAMP_BYTES} from '../plan.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 
-export const pubsub: BenchmarkKind = {
+export const pubsub: BenchmarkKind<'subject'> = {
   title: 'Core NATS publisher and subscriber',
   clients: {role: 'publisher', share: 'split', latencyOf: 'flush round trip'},
   subscribers: {role: 'subscriber', share: 'each', latencyOf: 'delivery'},

@@ -1,7 +1,7 @@
 import {createBenchFlags, number, size, sleep, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
-export const serviceServe: BenchmarkKind = {
+export const serviceServe: BenchmarkKind<'subject'> = {
   title: 'Core NATS service server',
   clients: {role: 'responder', share: 'pool'},
   timed: 'from the first request that any client answers to the last.',

@@ -1,7 +1,7 @@
 import {createBenchFlags, expectedSize, multisubject, subjectArg} from '../flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
-export const sub: BenchmarkKind = {
+export const sub: BenchmarkKind<'subject'> = {
   title: 'Core NATS subscriber',
   clients: {role: 'subscriber', share: 'each'},
   timed: 'from the first message that any client receives to the last.',

@@ -15,29 +15,25 @@ const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   'max-bucket-size': maxBytes,
 })
 
-export const setUpPuttingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
-  const bucket = context.plan.bucket!
+export const setUpPuttingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {bucket} = context.plan
   return setUpPutting(context, KV, applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket)))
 }
 
-export const setUpPuttingObjects = (context: SetupContext): Promise<WorkloadSetup> => {
-  const bucket = context.plan.bucket!
+export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {bucket} = context.plan
   return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, toBucketOptions(bucket)))
 }
 
 /** Finds or creates the bucket. An existing one is used unchanged. */
 async function setUpPutting(
-  {plan, api, announcement, warn}: SetupContext,
+  {plan, api, announcement, warn}: SetupContext<'bucket'>,
   kind: BucketKind,
   config: StreamConfig,
 ): Promise<WorkloadSetup> {
-  const {name, purge} = plan.bucket!
+  const {name, purge} = plan.bucket
   const found = await ifFound(bucketInfo(api, kind, name))
-  const different = Object.entries(COMPARED)
-    .filter(
-      ([field]) => found && config[field] !== undefined && config[field] !== found.config[field],
-    )
-    .map(([field, title]) => `${title} ${found!.config[field]}`)
+  const different = found ? listDifferences(found.config, config) : []
 
   if (different.length > 0) {
     warn(`Using the existing bucket ${name} unchanged: ${different.join(', ')}`)
@@ -54,6 +50,11 @@ const COMPARED = {
   max_msgs_per_subject: 'history',
   max_bytes: 'maximum bytes',
 }
+
+const listDifferences = (existing: StreamConfig, wanted: StreamConfig): string[] =>
+  Object.entries(COMPARED)
+    .filter(([field]) => wanted[field] !== undefined && wanted[field] !== existing[field])
+    .map(([field, title]) => `${title} ${existing[field]}`)
 
 /** A key-value bucket (ADR-8). */
 const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
@@ -76,14 +77,14 @@ const collectFacts = ({config}: StreamInfo, values: number) => ({
 })
 
 /** @throws NotFoundError */
-export const setUpGettingKeys = (context: SetupContext): Promise<WorkloadSetup> => {
-  const {name} = context.plan.bucket!
+export const setUpGettingKeys = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {name} = context.plan.bucket
   return setUpGetting(context, KV, `$KV.${name}.*`, (key) => `$KV.${name}.${key}`)
 }
 
 /** @throws NotFoundError */
-export const setUpGettingObjects = (context: SetupContext): Promise<WorkloadSetup> => {
-  const {name} = context.plan.bucket!
+export const setUpGettingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
+  const {name} = context.plan.bucket
   return setUpGetting(context, OBJECT, metaSubjects(name), (object) => metaSubject(name, object))
 }
 
@@ -94,12 +95,12 @@ export const setUpGettingObjects = (context: SetupContext): Promise<WorkloadSetu
  * @param subjectOf returns the subject of one name
  */
 async function setUpGetting(
-  {plan, api}: SetupContext,
+  {plan, api}: SetupContext<'bucket'>,
   kind: BucketKind,
   all: string,
   subjectOf: (name: string) => string,
 ): Promise<WorkloadSetup> {
-  const info = await bucketInfo(api, kind, plan.bucket!.name)
+  const info = await bucketInfo(api, kind, plan.bucket.name)
   const stream = info.config
   if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), stream}
 

@@ -8,7 +8,7 @@ import {
 } from '../../jetstream/consumers.ts'
 import {deleteConsumer, sendConsumer} from '../../jetstream/loss/requests.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
-import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
+import {OWN_CONSUMER, type SettingsWith} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {ifFound} from './publish.ts'
 
@@ -33,7 +33,7 @@ const MAX_OWNER_WAIT_MS = 500
  * `nats-bench-2`, and so on.
  */
 export async function setUpOwnConsumer(
-  context: SetupContext,
+  context: SetupContext<'consumer'>,
   stream: string,
 ): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
@@ -136,8 +136,8 @@ function createConsumerConfig({
   clients,
   batch = 1,
   idleTimeout,
-}: BenchmarkSettings): ConsumerConfig {
-  const {acks = 'explicit', filter = []} = consumer!
+}: SettingsWith<'consumer'>): ConsumerConfig {
+  const {acks = 'explicit', filter = []} = consumer
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
   const ackWait = Math.floor(Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3)))
   return {

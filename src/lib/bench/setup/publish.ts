@@ -17,7 +17,7 @@ import {
   streamNames,
 } from '../../jetstream/streams.ts'
 import {matcher} from '../../message/subject.ts'
-import type {BenchmarkSettings} from '../plan.ts'
+import type {SettingsWith} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 
@@ -58,11 +58,11 @@ const BATCHES = {
  *   publishing
  */
 export async function setUpStream(
-  context: SetupContext,
+  context: SetupContext<'subject' | 'stream'>,
   batch?: keyof typeof BATCHES,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
-  const {persistAsync, purge} = plan.stream!
+  const {persistAsync, purge} = plan.stream
   const batches = batch && BATCHES[batch]
   const version = await jetstreamVersion(api)
   checkVersion(version, [
@@ -81,9 +81,12 @@ export async function setUpStream(
   return {facts: {}, stream: config}
 }
 
-async function findOrCreate(context: SetupContext, version: string): Promise<StreamInfo> {
+async function findOrCreate(
+  context: SetupContext<'subject' | 'stream'>,
+  version: string,
+): Promise<StreamInfo> {
   const {plan, api, announcement} = context
-  const {name, create, persistAsync} = plan.stream!
+  const {name, create, persistAsync} = plan.stream
   const found = await ifFound(streamInfo(api, name))
   const isAsync = persistAsync || found?.config.persist_mode === 'async'
   if (found) {
@@ -98,17 +101,23 @@ async function findOrCreate(context: SetupContext, version: string): Promise<Str
   )
 }
 
+type NewConfig = StreamConfig & {subjects: string[]}
+
 /**
  * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
  * same stream.
  */
-function newConfig(plan: BenchmarkSettings, version: string, isAsync: boolean): StreamConfig {
-  const {name, storage, replicas, maxBytes, dedupWindow} = plan.stream!
+function newConfig(
+  plan: SettingsWith<'subject' | 'stream'>,
+  version: string,
+  isAsync: boolean,
+): NewConfig {
+  const {name, storage, replicas, maxBytes, dedupWindow} = plan.stream
   const supports = (feature: Requirement) => newerThan(version, [feature]).length === 0
   return {
     name,
     description: STREAM_DESCRIPTION,
-    subjects: [plan.subjects === undefined ? plan.subject! : `${plan.subject}.*`],
+    subjects: [plan.subjects === undefined ? plan.subject : `${plan.subject}.*`],
     retention: 'limits',
     // Publishing to a full stream must fail, because deleting old messages would affect the result.
     discard: 'new',
@@ -127,8 +136,8 @@ function newConfig(plan: BenchmarkSettings, version: string, isAsync: boolean): 
 /** Updates an existing stream for --create. Only streams that a benchmark created are changed. */
 async function adapt(
   found: StreamInfo,
-  wanted: StreamConfig,
-  {plan, api, announcement}: SetupContext,
+  wanted: NewConfig,
+  {plan, api, announcement}: SetupContext<'subject' | 'stream'>,
 ): Promise<StreamInfo> {
   const before = found.config
   const {storage, num_replicas: replicas, name, subjects = []} = before
@@ -144,13 +153,13 @@ async function adapt(
   }
   if (!isOwn) return checkAccepts(found, plan, api)
 
-  const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects!]
+  const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
   return updateStream(api, before, {...before, ...wanted, subjects: all}, announcement)
 }
 
 async function checkAccepts(
   found: StreamInfo,
-  plan: BenchmarkSettings,
+  plan: SettingsWith<'subject'>,
   api: JetStreamApi,
 ): Promise<StreamInfo> {
   const {subjects = [], name, mirror} = found.config
@@ -179,7 +188,7 @@ const WRONG_STREAM_ERROR = 10060
  */
 async function isReached(
   stream: string,
-  plan: BenchmarkSettings,
+  plan: SettingsWith<'subject'>,
   {connection, timeout}: JetStreamApi,
 ): Promise<boolean> {
   const conditions = headers()
@@ -201,11 +210,11 @@ async function isReached(
   }
 }
 
-const accepts = ({subjects = []}: StreamConfig, plan: BenchmarkSettings): boolean =>
+const accepts = ({subjects = []}: StreamConfig, plan: SettingsWith<'subject'>): boolean =>
   matcher(subjects)(getSampleSubject(plan))
 
-const getSampleSubject = ({subject, subjects}: BenchmarkSettings): string =>
-  subjects === undefined ? subject! : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
+const getSampleSubject = ({subject, subjects}: SettingsWith<'subject'>): string =>
+  subjects === undefined ? subject : `${subject}.${'0'.repeat(subjectDigits(subjects))}`
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
@@ -223,12 +232,16 @@ export async function findStoringStreams(api: JetStreamApi, subject: string): Pr
  * Warns if a stream stores the messages of a Core NATS benchmark, which slows it down and fills the
  * stream.
  */
-export async function warnIfStored({plan, api, warn}: SetupContext): Promise<WorkloadSetup> {
+export async function warnIfStored({
+  plan,
+  api,
+  warn,
+}: SetupContext<'subject'>): Promise<WorkloadSetup> {
   const {jetstream} = api.connection.info as {jetstream?: boolean}
   if (!jetstream || plan.way === 'request') return {facts: {}}
 
   const subject =
-    plan.subjects === undefined && plan.way === undefined ? plan.subject! : `${plan.subject}.>`
+    plan.subjects === undefined && plan.way === undefined ? plan.subject : `${plan.subject}.>`
   const names = await findStoringStreams(api, subject)
 
   if (names.length > 0) {

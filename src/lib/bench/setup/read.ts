@@ -15,8 +15,8 @@ import {ifFound} from './publish.ts'
  *
  * @throws NotFoundError
  */
-async function findStream({plan, api, announcement}: SetupContext): Promise<StreamInfo> {
-  const {name, purge} = plan.stream!
+async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
+  const {name, purge} = plan.stream
   const found = await ifFound(streamInfo(api, name))
   if (!found) {
     throw new NotFoundError(
@@ -30,7 +30,7 @@ async function findStream({plan, api, announcement}: SetupContext): Promise<Stre
 }
 
 /** `js ordered` */
-export async function setUpReading(context: SetupContext): Promise<WorkloadSetup> {
+export async function setUpReading(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const {config} = await findStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
@@ -43,7 +43,7 @@ export async function setUpReading(context: SetupContext): Promise<WorkloadSetup
 }
 
 /** `js get sync` */
-export async function setUpGetting(context: SetupContext): Promise<WorkloadSetup> {
+export async function setUpGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const info = await findStream(context)
   const facts = collectFacts(info)
   return {
@@ -83,7 +83,7 @@ function collectFacts({config, state}: StreamInfo): GetFacts {
  *
  * @throws CliError if the server is too old, or the stream does not allow direct gets
  */
-export async function setUpBatchGetting(context: SetupContext): Promise<WorkloadSetup> {
+export async function setUpBatchGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const {plan, api} = context
   await checkFeatures(api, [{what: 'a batched direct get', version: '2.11.0'}])
   const info = await findStream(context)
@@ -126,18 +126,24 @@ export async function setUpBatchGetting(context: SetupContext): Promise<Workload
  *
  * @throws NotFoundError; CliError for a push consumer
  */
-export async function setUpConsumer(context: SetupContext): Promise<WorkloadSetup> {
+export async function setUpConsumer(
+  context: SetupContext<'stream' | 'consumer'>,
+): Promise<WorkloadSetup> {
   const {config: stream} = await findStream(context)
-  if (context.plan.consumer!.name === OWN_CONSUMER) {
+  if (context.plan.consumer.name === OWN_CONSUMER) {
     return {...(await setUpOwnConsumer(context, stream.name)), stream}
   }
   return {facts: {consumer: await findConsumer(context)}, stream}
 }
 
-async function findConsumer({plan, api, warn}: SetupContext): Promise<ConsumerConfig> {
-  const stream = plan.stream!.name
-  const name = plan.consumer!.name!
-  const acks = plan.consumer!.acks
+async function findConsumer({
+  plan,
+  api,
+  warn,
+}: SetupContext<'stream' | 'consumer'>): Promise<ConsumerConfig> {
+  const stream = plan.stream.name
+  const name = plan.consumer.name!
+  const {acks} = plan.consumer
   const found = await ifFound(consumerInfo(api, stream, name))
   if (!found) {
     throw new NotFoundError(

@@ -24,13 +24,13 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
  *   one
  */
 function createKeyChooser(
-  {plan, client, member}: WorkloadOptions,
+  {plan, client, member}: WorkloadOptions<'bucket'>,
   values = Infinity,
 ): (index: number) => number {
-  const {randomize} = plan.bucket!
+  const {randomize} = plan.bucket
   if (randomize) return (index) => randomBelow(randomize, index)
   return (index) => {
-    const {first, count} = client.run!.share
+    const {first, count} = client.currentRun.share
     // Without a number of messages the clients take turns.
     return count < Infinity
       ? index
@@ -77,13 +77,13 @@ function forKeys(
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
 }
 
-export function putKeys(options: WorkloadOptions): Workload {
+export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client} = options
   const body = getBody(options)
   const {isForeign, prefix} = client.api
 
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
-  const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket!.name}.`
+  const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket.name}.`
   return forKeys(options, createKeyChooser(options), {
     create: (key) => ({subject: subject + key, data: body}),
     judge: (frame) => judgeAck(frame, body.length),
@@ -91,11 +91,11 @@ export function putKeys(options: WorkloadOptions): Workload {
 }
 
 /** `bench kv get`: uses direct gets if the bucket allows them. */
-export function getKeys(options: WorkloadOptions): Workload {
+export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, facts} = options
   const {prefix} = client.api
   const {direct, values} = facts
-  const {name} = plan.bucket!
+  const {name} = plan.bucket
 
   return forKeys(options, createKeyChooser(options, values), {
     isInBody: !direct,
@@ -126,16 +126,17 @@ export function getKeys(options: WorkloadOptions): Workload {
 
 /** Whether a value is a delete marker (ADR-8, ADR-48). */
 function isDeleted(frame: Frame, {message, bytes}: Exclude<Got, {status: number}>): boolean {
-  if (message ? !message.hdrs : bytes === frame.end - frame.start) return false
-  const headers = decodeHeaders(message ? Buffer.from(message.hdrs!, 'base64') : frame.headers)
+  const encoded = message?.hdrs
+  if (message ? !encoded : bytes === frame.end - frame.start) return false
+  const headers = decodeHeaders(encoded ? Buffer.from(encoded, 'base64') : frame.headers)
   return headers.some(([name]) => name === 'KV-Operation' || name === 'Nats-Marker-Reason')
 }
 
 /** `bench object put`: one object at a time, with its metadata (ADR-20). */
-export function putObjects(options: WorkloadOptions): Workload {
+export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, warn} = options
   const {size, bucket} = plan
-  const {name: bucketName, chunkSize} = bucket!
+  const {name: bucketName, chunkSize} = bucket
   const source = zeros(size)
 
   // The command has announced the objects of others that are replaced. Threads and agents only get
@@ -162,14 +163,14 @@ export function putObjects(options: WorkloadOptions): Workload {
 }
 
 /** `bench object get`: one object at a time, with verified digests. */
-export function getObjects(options: WorkloadOptions): Workload {
+export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, warn, facts} = options
   const sink = {write() {}, busy: undefined}
   return forObjects(
     options,
     createKeyChooser(options, facts.values),
     async ({signal, tally}, name) => {
-      const stored = await findMeta(client.api, plan.bucket!.name, name)
+      const stored = await findMeta(client.api, plan.bucket.name, name)
       const size = Number(stored.meta.size)
       const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
       await readObject(client.api, stored, sink, {}, {signal, warn, progress})

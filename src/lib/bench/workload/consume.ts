@@ -44,10 +44,14 @@ class DelayedQueue<T> {
 type Delayed = {reply: Buffer; sequence: number; bytes: number}
 
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
-export const consumeMessages = (options: WorkloadOptions): Workload => new Puller(options, false)
+export const consumeMessages = (
+  options: WorkloadOptions<'stream' | 'consumer' | 'batch'>,
+): Workload => new Puller(options, false)
 
 /** `bench js fetch`: requests more messages when all have arrived. */
-export const fetchMessages = (options: WorkloadOptions): Workload => new Puller(options, true)
+export const fetchMessages = (
+  options: WorkloadOptions<'stream' | 'consumer' | 'batch'>,
+): Workload => new Puller(options, true)
 
 /**
  * Takes messages from a durable consumer that all clients share.
@@ -57,7 +61,7 @@ export const fetchMessages = (options: WorkloadOptions): Workload => new Puller(
  * unevenly.
  */
 class Puller implements Workload, Receiver<void> {
-  private readonly options: WorkloadOptions
+  private readonly options: WorkloadOptions<'stream' | 'consumer' | 'batch'>
   private readonly batch: number
   private readonly fetches: boolean
   private readonly acknowledges: boolean
@@ -78,12 +82,12 @@ class Puller implements Workload, Receiver<void> {
   private messages = 0
   private bytes = 0
 
-  constructor(options: WorkloadOptions, fetches: boolean) {
+  constructor(options: WorkloadOptions<'stream' | 'consumer' | 'batch'>, fetches: boolean) {
     const {plan, client} = options
-    const {acks, doubleAck = false} = plan.consumer!
+    const {acks, doubleAck = false} = plan.consumer
     this.options = options
     this.inbox = new PullInbox(options, this)
-    this.batch = plan.batch!
+    this.batch = plan.batch
     this.fetches = fetches
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
@@ -223,7 +227,7 @@ class Puller implements Workload, Receiver<void> {
    */
   private count(): void {
     const {messages, bytes} = this
-    const {tally} = this.options.client.run!
+    const {tally} = this.options.client.currentRun
     if (messages > 0) {
       this.messages = 0
       this.bytes = 0
@@ -242,7 +246,7 @@ class Puller implements Workload, Receiver<void> {
 
     const {client, plan, pool, facts} = this.options
     const {meaning, description, code} = status
-    const consumer = `consumer ${plan.stream!.name} > ${facts.consumer!.name}`
+    const consumer = `consumer ${plan.stream.name} > ${facts.consumer!.name}`
     this.hasResponse = true
     this.inbox.tookStatus()
     if (meaning === 'alive') return
@@ -264,7 +268,7 @@ class Puller implements Workload, Receiver<void> {
     pool.giveBack(this.inbox.expected)
     this.fetchStart = 0
     this.inbox.open()
-    client.run!.tally.retries++
+    client.currentRun.tally.retries++
   }
 
   private check(): void {
@@ -286,9 +290,9 @@ class Puller implements Workload, Receiver<void> {
 /**
  * `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17).
  */
-export function readOrdered({plan, client, facts, warn}: WorkloadOptions): Workload {
+export function readOrdered({plan, client, facts, warn}: WorkloadOptions<'stream'>): Workload {
   const slice: Slice = {
-    stream: plan.stream!.name,
+    stream: plan.stream.name,
     subjects: plan.consumer?.filter ?? [],
     start: {sequence: 1},
     batch: plan.batch,

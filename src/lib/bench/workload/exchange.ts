@@ -92,7 +92,7 @@ export class Exchange implements Receiver<void> {
               block,
               at + replyEnd,
               NUMBER_DIGITS,
-              inFlight.numberOf(index - client.run!.share.first),
+              inFlight.numberOf(index - client.currentRun.share.first),
             ),
       ],
     }
@@ -165,7 +165,7 @@ export class Exchange implements Receiver<void> {
     return Math.min(
       window - inFlight.waiting,
       inFlight.room,
-      client.run!.share.count - inFlight.next,
+      client.currentRun.share.count - inFlight.next,
     )
   }
 

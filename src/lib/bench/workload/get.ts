@@ -19,10 +19,10 @@ const DIGITS = 16
  * `bench js get sync`: gets one message at a time, by sequence or, if sequences are missing, the
  * next message. Without a number of messages it restarts at the end of the stream.
  */
-export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
+export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): Workload {
   const {first, last, messages, direct, gaps} = facts as GetFacts
   const exchange = new Exchange(client, plan, {window: 1})
-  const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream!.name}`
+  const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream.name}`
   let hasGaps = gaps
 
   /** The sequence after the last received message. */
@@ -52,7 +52,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions): Workload {
     if (isNoResponders(frame)) return 'again'
 
     const got = direct ? readDirect(frame) : readStored(frame)
-    const isEndless = client.run!.share.count === Infinity
+    const isEndless = client.currentRun.share.count === Infinity
     if ('bytes' in got) {
       const sequence = hasGaps ? Number(got.message?.seq ?? readSequence(frame)) : 0
       next = sequence >= last && isEndless ? first : sequence + 1
@@ -98,7 +98,7 @@ type End = {next: number; left: number} | 'again'
  * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
  * because a batch that is interrupted by a reconnect is requested again.
  */
-export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
+export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | 'batch'>): Workload {
   const {first, messages: available} = facts as GetFacts
   const {api, connection} = client
   const [filter = '>'] = plan.consumer?.filter ?? []
@@ -160,7 +160,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
     return new Promise((resolve) => {
       end = resolve
       const reply = `${inbox}.${++request}`
-      connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream!.name}`, toJson(body), {reply})
+      connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream.name}`, toJson(body), {reply})
     })
   }
 
@@ -169,7 +169,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions): Workload {
     while (tally.messages < share.count && !signal.aborted) {
       const since = clock()
       const how = client.isConnected
-        ? await get(next, Math.min(plan.batch!, share.count - tally.messages))
+        ? await get(next, Math.min(plan.batch, share.count - tally.messages))
         : 'again'
 
       if (how === 'again') {

@@ -21,7 +21,7 @@ export function publishToStream(options: WorkloadOptions, window: number): Workl
   const exchange = new Exchange(client, plan, {window, isAnsweredOnce: true})
   const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
   const judge = (frame: Frame) =>
-    judgeAck(frame, framed.bytes, () => client.run!.tally.duplicates++)
+    judgeAck(frame, framed.bytes, () => client.currentRun.tally.duplicates++)
   return {work: (run) => exchange.run(run, {...framed, judge})}
 }
 
@@ -70,7 +70,7 @@ const hasCode = (outcome: BatchOutcome, code: number): boolean =>
  * `bench js pub atomic`: one batch at a time (ADR-50), which is stored completely or not at all.
  * The latency is that of a batch, from its first message to the answer to its last one, the commit.
  */
-export function publishAtomic(options: WorkloadOptions): Workload {
+export function publishAtomic(options: WorkloadOptions<'batch'>): Workload {
   const {plan, client} = options
   const body = getBody(options)
   const {connection, api} = client
@@ -92,7 +92,7 @@ export function publishAtomic(options: WorkloadOptions): Workload {
   const reply = `${inbox}.${'0'.repeat(DIGITS)}`
   // The answer to the first message reports whether the batch is possible.
   const first = frame([], 1, reply)
-  const middle = frame([], plan.batch!)
+  const middle = frame([], plan.batch)
   const commit = frame(['Nats-Batch-Commit:1'], 1, reply)
 
   function frame(own: string[], most: number, to?: string) {
@@ -127,7 +127,7 @@ export function publishAtomic(options: WorkloadOptions): Workload {
     batch++
     begin = share.first + done
 
-    let count = Math.min(plan.batch!, share.count - done)
+    let count = Math.min(plan.batch, share.count - done)
     let sent = 0
     let unconfirmed = 0
     let sentAt = clock()
@@ -165,8 +165,8 @@ export function publishAtomic(options: WorkloadOptions): Workload {
       if (run.isOver) {
         if (sent === 0) return {outcome: 'again', count: 0}
         count = sent + 1
-      } else if (due < 1) {
-        await pace!.roughly(done + sent)
+      } else if (pace && due < 1) {
+        await pace.roughly(done + sent)
         continue
       }
 

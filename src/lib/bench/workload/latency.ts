@@ -26,7 +26,7 @@ const PUB = Buffer.from('PUB ')
  * `bench service serve`: replies to each request with a body of the planned size. Requests before
  * the start of a run are answered too, and count in the next run.
  */
-export function serve(options: WorkloadOptions): Workload {
+export function serve(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, pool} = options
   const body = getBody(options)
   checkSize(client, body.length)
@@ -68,13 +68,14 @@ export function serve(options: WorkloadOptions): Workload {
       if (replyEnd === replyStart) return
 
       const operation = [PUB, Buffer.from(chunk.subarray(replyStart, replyEnd)), tail]
-      if (!plan.sleep) {
+      const {sleep} = plan
+      if (!sleep) {
         replies.push(...operation)
         return
       }
 
       delayed = delayed.then(async () => {
-        await pause(plan.sleep!, client.run?.signal ?? NEVER)
+        await pause(sleep, client.run?.signal ?? NEVER)
         send(operation)
       })
     },
@@ -84,7 +85,7 @@ export function serve(options: WorkloadOptions): Workload {
       send(all)
     },
   }
-  client.receive(plan.subject!, receiver, {queue: QUEUE})
+  client.receive(plan.subject, receiver, {queue: QUEUE})
 
   return {
     prepare: count,
@@ -161,7 +162,7 @@ async function measureDelivery(
   template.vary.push(
     ({body: bodyAt}) =>
       (block, at, index) =>
-        writeMark(block, at + bodyAt, run, index - client.run!.share.first),
+        writeMark(block, at + bodyAt, run, index - client.currentRun.share.first),
   )
 
   const {frames, bytes} = createFrames(client, template, MAX_BLOCK)

@@ -35,7 +35,7 @@ export function createTemplate(
   )
   const message = {subject, headers: block, data}
   const vary: FrameTemplate['vary'] = []
-  if (ids) vary.push((at) => ids.vary(at.headers, block!))
+  if (ids && block) vary.push((at) => ids.vary(at.headers, block))
   if (subjects === undefined) return {message, vary}
 
   const order = subjectOrder(subjects, randomSubjects)
@@ -59,7 +59,7 @@ export function createFrames(client: BenchClient, {message, vary}: FrameTemplate
   checkSize(client, bytes)
   const at = layout(message)
   const [first, ...others] = vary.map((create) => create(at))
-  const all = others.reduce(inTurn, first!) as Vary | undefined
+  const all = first && others.reduce(inTurn, first)
   return {frames: new Frames(message, all, most), bytes}
 }
 
@@ -105,7 +105,7 @@ export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
     vary(start: number, headers: Uint8Array): Vary {
       const end = start + findDigitsEnd(headers, prefix, RUN_DIGITS + NUMBER_DIGITS)
       return (block, at, index) => {
-        const {number, share} = client.run!
+        const {number, share} = client.currentRun
         writeDigits(block, at + end - NUMBER_DIGITS, RUN_DIGITS, number + 1)
         writeDigits(block, at + end, NUMBER_DIGITS, index - share.first)
       }

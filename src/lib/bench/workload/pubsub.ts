@@ -2,7 +2,7 @@ import {setImmediate as nextTurn} from 'node:timers/promises'
 import type {Frame} from '../../wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
-import type {BenchmarkSettings} from '../plan.ts'
+import type {BenchmarkSettings, SettingsWith} from '../plan.ts'
 import {
   createFrames,
   createTemplate,
@@ -23,18 +23,18 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
  */
 const LOSS_TIMEOUT_MS = 2000
 
-const subscribedSubject = ({subject, subjects}: BenchmarkSettings) =>
-  subjects === undefined ? subject! : `${subject}.*`
+const subscribedSubject = ({subject, subjects}: SettingsWith<'subject'>) =>
+  subjects === undefined ? subject : `${subject}.*`
 
 /** `bench pubsub`: each message has a stamp, and each subscriber expects all messages once. */
-export function publishOrSubscribe(options: WorkloadOptions): Workload {
+export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, member, id} = options
   if (member.role === 'subscriber') return checkingSubscriber(options)
 
   let run = 0
   const template = createTemplate(client, plan, getBody(options))
   template.vary.push(({body: bodyAt}) => (block, at, index) => {
-    const {share, pace} = client.run!
+    const {share, pace} = client.currentRun
     const own = index - share.first
     const time = pace ? pace.due(own) : clock()
     writeStamp(block, at + bodyAt, {run, publisher: member.client, index: own, time})
@@ -48,7 +48,7 @@ export function publishOrSubscribe(options: WorkloadOptions): Workload {
   }
 }
 
-function checkingSubscriber({plan, client, id}: WorkloadOptions): Workload {
+function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Workload {
   let run = 0
   let now = 0
   let messages = 0
@@ -240,7 +240,7 @@ function publisher(
 }
 
 /** `bench sub`: a run starts with the first message. */
-export function subscribe({plan, client}: WorkloadOptions): Workload {
+export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
   let messages = 0
   let bytes = 0
   client.receive(subscribedSubject(plan), {

@@ -15,7 +15,7 @@ import type {WorkloadOptions} from './workload.ts'
  * new subscription replaces the old one, so that late messages are recognized.
  */
 export class PullInbox {
-  private readonly options: WorkloadOptions
+  private readonly options: WorkloadOptions<'stream'>
   private readonly consumer: ConsumerConfig
   private readonly receiver: Receiver<void>
   private subscription: Subscription | undefined
@@ -30,7 +30,7 @@ export class PullInbox {
   private maxSilence = 0
   private lostAt = Infinity
 
-  constructor(options: WorkloadOptions, receiver: Receiver<void>) {
+  constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
     this.options = options
     this.consumer = options.facts.consumer!
     this.receiver = receiver
@@ -40,13 +40,18 @@ export class PullInbox {
     return this.requests?.expected ?? 0
   }
 
+  private get openRequests(): PullRequests {
+    if (!this.requests) throw new Error('the inbox is not open')
+    return this.requests
+  }
+
   open(): void {
     const {plan, client} = this.options
     this.subscription?.drain().catch(() => {})
     const inbox = createInbox(inboxPrefix(client.connection))
     this.requests = new PullRequests(
       client.api,
-      plan.stream!.name,
+      plan.stream.name,
       this.consumer.name!,
       inbox,
       this.requests?.pin,
@@ -92,14 +97,15 @@ export class PullInbox {
     this.maxSilence = maxSilence
     this.lostAt = clock() + maxSilence
     this.asked += times
-    this.requests!.send(body, times)
+    this.openRequests.send(body, times)
     return body.batch * times
   }
 
   tookMessage(frame: Frame): void {
     this.answered++
-    this.requests!.took()
-    if (this.consumer.priority_policy === 'pinned_client') this.requests!.pin ??= readPin(frame)
+    const requests = this.openRequests
+    requests.took()
+    if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
   }
 
   tookStatus(): void {
@@ -109,7 +115,7 @@ export class PullInbox {
   /** Ends a request. Returns the number of messages that it did not deliver. */
   end(status: PullStatus): number {
     const before = this.expected
-    this.requests!.ended(status)
+    this.openRequests.ended(status)
     return before - this.expected
   }
 

@@ -4,7 +4,7 @@ import type {ConsumerConfig} from '../../jetstream/consumers.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
-import type {BenchmarkSettings, GroupMember} from '../plan.ts'
+import type {GroupMember, SettingName, SettingsWith} from '../plan.ts'
 
 /** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */
 export type WorkloadFacts = {
@@ -25,8 +25,8 @@ export type WorkloadFacts = {
   retention?: string
 }
 
-export type WorkloadOptions = {
-  plan: BenchmarkSettings
+export type WorkloadOptions<Has extends SettingName = never> = {
+  plan: SettingsWith<Has>
   /** The file of --payload. */
   payload?: Uint8Array
   client: BenchClient
@@ -115,8 +115,8 @@ export type WorkloadSetup = {
   close?(): Promise<void>
 }
 
-export type SetupContext = {
-  plan: BenchmarkSettings
+export type SetupContext<Has extends SettingName = never> = {
+  plan: SettingsWith<Has>
   /** Uses the connection of the coordinator. */
   api: JetStreamApi
   /** Covers the stream or bucket of the plan. */
