@@ -165,12 +165,12 @@ export function commandLine(
 ): string {
   const table = flagTable(globals)
   const words = ['nats', ...id.split(':')]
-  for (let i = 0; i < argv.length; i++) {
-    const word = argv[i]!
+  const remaining = argv.values()
+  for (const word of remaining) {
     const {written, attached} = flagWord(word)
     const flag = table.get(written)
     if (!flag) words.push(quoteForShell(word))
-    else if (flag.type === 'option' && !attached) i++
+    else if (flag.type === 'option' && !attached) remaining.next()
   }
 
   return words.join(' ')

@@ -310,17 +310,19 @@ const asFlags = (fields: Fields): string[] =>
 function planText(name: string, jobs: Job[]): string {
   const scalar = (value: string | true) =>
     value === true || /^[\w.]([\w. -]*[\w.])?$/.test(value) ? `${value}` : JSON.stringify(value)
-  const texts = jobs.map(({kind, subject, fields}) => {
+  const formatJob = ({kind, subject, fields}: Job) => {
     const own: Fields = subject === undefined ? [] : [['subject', subject]]
     const all: Fields = [['kind', kind], ...own, ...fields]
     return `{${all.map(([key, value]) => `${key}: ${scalar(value)}`).join(', ')}}`
-  })
+  }
+  const formatStage = (title: string, members: Job[]) =>
+    `{name: ${scalar(title)}, jobs: [${members.map(formatJob).join(', ')}]}`
 
   const stages =
     jobs[0]!.kind === 'kv put'
-      ? texts.map((text, i) => [jobs[i]!.kind, text])
-      : [[name, texts.join(', ')]]
-  return `{stages: [${stages.map(([title, text]) => `{name: ${scalar(title!)}, jobs: [${text}]}`).join(', ')}]}`
+      ? jobs.map((job) => formatStage(job.kind, [job]))
+      : [formatStage(name, jobs)]
+  return `{stages: [${stages.join(', ')}]}`
 }
 
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
@@ -330,8 +332,8 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
   const given: Given = new Map()
   const subjects: string[] = []
   const passed: string[] = []
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!
+  const remaining = words.values()
+  for (const word of remaining) {
     if (!word.startsWith('-') || word === '-') {
       subjects.push(word)
       continue
@@ -342,11 +344,12 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
     if (!flag) throw unknownFlag(written, [...old.keys(), ...global.keys()])
 
     const takesNext = flag.type === 'option' && !attached
-    if (takesNext && i + 1 >= words.length) throw new UsageError(`${written} needs a value`)
+    const next = takesNext ? remaining.next().value : undefined
+    if (takesNext && next === undefined) throw new UsageError(`${written} needs a value`)
     if (global.has(written)) {
-      passed.push(word, ...(takesNext ? [words[++i]!] : []))
+      passed.push(word, ...(next === undefined ? [] : [next]))
     } else if (flag.type === 'option') {
-      given.set(flag.name, takesNext ? words[++i]! : word.slice(word.indexOf('=') + 1))
+      given.set(flag.name, next ?? word.slice(word.indexOf('=') + 1))
     } else if (attached) {
       throw new UsageError(`${written} takes no value`)
     } else {

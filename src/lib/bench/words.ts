@@ -22,8 +22,9 @@ function flagsForAgents(kind: BenchKindName) {
 export function toAgentWords(kind: BenchKindName, given: GivenFlag[]): string[] {
   const flags = flagsForAgents(kind)
   const words = given.flatMap(({flag, input}) => {
-    if (flag === undefined || !(flag in flags)) return []
-    return flags[flag]!.type === 'boolean' ? input : `--${flag}=${input}`
+    const definition = flag === undefined ? undefined : flags[flag]
+    if (!definition) return []
+    return definition.type === 'boolean' ? input : `--${flag}=${input}`
   })
   return [...words, '--', ...given.flatMap(({flag, input}) => (flag === undefined ? input : []))]
 }

@@ -223,9 +223,10 @@ export class Agents {
         throw new CliError(`agent ${host}: ${message}`, {hint, exitCode})
       })
 
-    const code = answer.headers?.get('Nats-Service-Error-Code')
-    if (!code) return answer.json<Environment>()
-    throw new CliError(`agent ${host} refuses: ${answer.headers!.get('Nats-Service-Error')}`, {
+    const {headers} = answer
+    const code = headers?.get('Nats-Service-Error-Code')
+    if (!headers || !code) return answer.json<Environment>()
+    throw new CliError(`agent ${host} refuses: ${headers.get('Nats-Service-Error')}`, {
       exitCode: EXIT_CODES[code],
     })
   }
@@ -238,14 +239,14 @@ type ServiceStatistics = {
   id: unknown
   name: unknown
   version: unknown
-  endpoints: {data: AgentState}[]
+  endpoints: [{data: AgentState}]
 }
 
 /** Reads the service statistics of an agent. Returns undefined for other services. */
 function readState(text: string): FoundAgent | undefined {
   try {
     const {id, name, version, endpoints} = parseJson(text) as ServiceStatistics
-    const state = endpoints[0]!.data
+    const state = endpoints[0].data
     const isValid = name === AGENT && typeof id === 'string' && typeof state.host === 'string'
     return isValid ? {...state, id, version: String(version)} : undefined
   } catch {

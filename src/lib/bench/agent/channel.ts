@@ -132,7 +132,7 @@ export class Channel {
 
     const [number, kind] = head.split(' ')
     const expected = kind === BEAT ? this.received : this.received + 1
-    if (![BEAT, PIECE, LAST].includes(kind!)) this.lose('a control message is invalid')
+    if (kind !== BEAT && kind !== PIECE && kind !== LAST) this.lose('a control message is invalid')
     else if (Number(number) !== expected) this.lose('a control message was lost')
     else if (kind !== BEAT) this.add(data.subarray(end + 1), kind === LAST)
   }

@@ -58,7 +58,7 @@ const MAX_WORDS = 1000
 
 const isToken = (value: unknown) => typeof value === 'string' && TOKEN.test(value)
 const isText = (value: unknown) => typeof value === 'string' && value.length <= MAX_TEXT_LENGTH
-const isWords = (value: unknown) =>
+const isWords = (value: unknown): value is string[] =>
   Array.isArray(value) &&
   value.length <= MAX_WORDS &&
   value.every((word) => typeof word === 'string')
@@ -89,10 +89,10 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
     isWords(words) &&
     (payload === undefined || isWhole(payload, MAX_PAYLOAD))
   if (!isValid) throw invalidOffer()
-  if (!Object.hasOwn(kinds, String(kind))) throw otherVersion(offer, version)
+  if (kind === undefined || !Object.hasOwn(kinds, String(kind))) throw otherVersion(offer, version)
 
   try {
-    const plan = createPlan(kind!, await readWords(kind!, words!), payload)
+    const plan = createPlan(kind, await readWords(kind, words), payload)
     if (toJson(plan) !== toJson(offer.plan)) throw otherVersion(offer, version)
     if (plan.size > MAX_PAYLOAD) {
       throw new Refusal(400, `--size must be at most ${MAX_PAYLOAD} bytes`)

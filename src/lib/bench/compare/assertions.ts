@@ -126,7 +126,7 @@ export const checkAll = (
   groups.flatMap(({title, entries}) =>
     assertions.flatMap((assertion) =>
       (assertion.relative ? entries.slice(1) : entries).map(({label, result}) => {
-        const finding = check(assertion, result, entries[0]!.result)
+        const finding = check(assertion, result, entries[0].result)
         const where = groups.length > 1 ? `${title} of ${label}` : label
         return {label, ...finding, text: `${where}: ${explain(finding, assertion.name)}`}
       }),

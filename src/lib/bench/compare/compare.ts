@@ -17,7 +17,7 @@ import type {Read} from './read.ts'
 
 type Entry = Read & {label: string}
 /** Results that are compared with the first one. */
-export type ResultGroup = {title: string; entries: Entry[]}
+export type ResultGroup = {title: string; entries: [Entry, ...Entry[]]}
 
 /**
  * Groups the results of each file. Files with one result each are compared with the first file.
@@ -28,12 +28,8 @@ export function groupResults(files: Read[][]): ResultGroup[] {
   const isSingle = files.length === 1
   if (!isSingle && files.every((results) => results.length === 1)) {
     const all = files.flat()
-    return [
-      {
-        title: [...new Set(all.map(({result}) => result.plan.kind))].join(', '),
-        entries: labelled(all, false),
-      },
-    ]
+    const title = [...new Set(all.map(({result}) => result.plan.kind))].join(', ')
+    return toGroups(title, labelled(all, false))
   }
 
   const groups = new Map<string, Read[]>()
@@ -46,8 +42,12 @@ export function groupResults(files: Read[][]): ResultGroup[] {
     }
   }
 
-  return [...groups].map(([title, reads]) => ({title, entries: labelled(reads, isSingle)}))
+  return [...groups].flatMap(([title, reads]) => toGroups(title, labelled(reads, isSingle)))
 }
+
+/** One group, or none without entries. */
+const toGroups = (title: string, [first, ...others]: Entry[]): ResultGroup[] =>
+  first ? [{title, entries: [first, ...others]}] : []
 
 function uniqueNames(): (name: string) => string {
   const seen = new Map<string, number>()
@@ -72,7 +72,7 @@ export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledRes
     entries.map(({label, result}) => ({
       label: groups.length > 1 && !isSingle ? `${title}, ${label}` : label,
       result,
-      base: entries[0]!.result,
+      base: entries[0].result,
     })),
   )
 
@@ -102,19 +102,19 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
 
   const between = others.flatMap(({label, result}) => {
     const kind = result.plan.kind
-    const baseKind = first!.result.plan.kind
-    const settings = differences(collectSettings(first!.result), collectSettings(result))
+    const baseKind = first.result.plan.kind
+    const settings = differences(collectSettings(first.result), collectSettings(result))
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
-    const environment = differences(collectEnvironment(first!.result), collectEnvironment(result))
+    const environment = differences(collectEnvironment(first.result), collectEnvironment(result))
 
     // Jobs of one plan differ intentionally.
     const isComparable = plan.length === 0 || withinFile
     return [
       ...(isComparable
         ? []
-        : [`${label} is not comparable with ${first!.label}: ${plan.join(', ')}`]),
+        : [`${label} is not comparable with ${first.label}: ${plan.join(', ')}`]),
       ...(environment.length > 0
-        ? [`${label} ran in another environment than ${first!.label}: ${environment.join(', ')}`]
+        ? [`${label} ran in another environment than ${first.label}: ${environment.join(', ')}`]
         : []),
     ]
   })
@@ -233,7 +233,7 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       differences:
         i === 0
           ? undefined
-          : byName(COMPARED, (name) => computeDifference(entries[0]!.result, result, name)),
+          : byName(COMPARED, (name) => computeDifference(entries[0].result, result, name)),
     })),
   }))
 
@@ -250,16 +250,16 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const figures = COMPARED.filter((name) =>
     entries.some(({result}) => summarizeFigure(result, name)),
   )
-  const head = ['Figure', first!.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
+  const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
   const cell = (name: FigureName, {result}: Entry) =>
     formatAmount(name, summarizeFigure(result, name)?.value)
 
   const rows = figures.map((name) => [
     name === 'rate' ? 'Rate' : figure(name).head,
-    cell(name, first!),
+    cell(name, first),
     ...others.flatMap((entry) => [
       cell(name, entry),
-      renderDifference(computeDifference(first!.result, entry.result, name)),
+      renderDifference(computeDifference(first.result, entry.result, name)),
     ]),
   ])
 

@@ -115,7 +115,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     if (value === undefined) isValid = false
 
     // Without a `--no-…` flag, the command line cannot express `false`, which is the default.
-    if (value === undefined || (value === false && !flag!.allowNo)) continue
+    if (value === undefined || (flag && value === false && !flag.allowNo)) continue
     options[name] = value
     given.push(...readGivenValues(document, field, flag && name, value))
   }

@@ -205,8 +205,9 @@ async function resolve(
 function jobNames(document: YamlDocument, drafts: JobDraft[]): string[] {
   const seen = new Map<string, number>()
   const named = drafts.map(({fields, at}) => {
+    const field = fields.get('name')
     const name = optionalText(document, fields, 'name')
-    if (name !== undefined) return {name, at: fields.get('name')!.at}
+    if (field && name !== undefined) return {name, at: field.at}
     const kind = optionalText(document, fields, 'kind') ?? 'job'
     const count = (seen.get(kind) ?? 0) + 1
     seen.set(kind, count)

@@ -17,12 +17,10 @@ export function micros(microseconds: number): string {
   return `${number(Number(whole))}${fraction ? `.${fraction}` : ''}us`
 }
 
-const UNITS: [microseconds: number, unit: string][] = [
-  [1e6, 's'],
-  [1e3, 'ms'],
-  [1, 'µs'],
-  [1e-3, 'ns'],
-]
+type Unit = [microseconds: number, name: string]
+
+const NANOSECOND: Unit = [1e-3, 'ns']
+const UNITS: Unit[] = [[1e6, 's'], [1e3, 'ms'], [1, 'µs'], NANOSECOND]
 
 /**
  * Microseconds with three significant digits, the precision of latencies: `20.2µs`, `1.85ms`,
@@ -31,7 +29,7 @@ const UNITS: [microseconds: number, unit: string][] = [
 export function latency(microseconds: number): string {
   if (microseconds === 0) return '0s'
   const rounded = Number(microseconds.toPrecision(3))
-  const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? UNITS.at(-1)!
+  const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? NANOSECOND
   const amount = rounded / size
   if (amount >= 1000 || unit === 'ns') return `${number(Math.round(amount))}${unit}`
   if (amount >= 100) return `${amount.toFixed(0)}${unit}`
@@ -157,5 +155,8 @@ export function createPercentileReader({
 export type LabelledResult = {result: BenchmarkResult; label: string; base: BenchmarkResult}
 
 /** Labels results with their names or numbers. All are compared with the first one. */
-export const labelled = (results: BenchmarkResult[]): LabelledResult[] =>
-  results.map((result, i) => ({result, label: result.name ?? `result ${i + 1}`, base: results[0]!}))
+export function labelled(results: BenchmarkResult[]): LabelledResult[] {
+  const [base] = results
+  if (!base) return []
+  return results.map((result, i) => ({result, label: result.name ?? `result ${i + 1}`, base}))
+}

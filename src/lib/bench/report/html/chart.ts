@@ -90,9 +90,11 @@ function drawLine(
     return steps ? `V${px(top(y))}H${px(left(x))}` : `L${px(left(x))} ${px(top(y))}`
   })
   const path = moves.join('')
+  const [start] = points
   const area =
     filled &&
-    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(points[0]![0]))}Z"/>`
+    start &&
+    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(start[0]))}Z"/>`
   const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}`
   return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
@@ -142,9 +144,8 @@ export function linearAxis(
   const span = largest > 0 ? largest : 1
   const rough = span / count
   const power = 10 ** Math.floor(Math.log10(rough))
-  const step = [1, 2, 2.5, 5, 10]
-    .map((digit) => digit * power)
-    .find((size) => size >= rough * (1 - 1e-9))!
+  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= rough * (1 - 1e-9)) ?? 10
+  const step = factor * power
   const marks = Math.max(1, Math.ceil(span / step - 1e-9))
   return {
     ticks: Array.from({length: marks + 1}, (_, i) => ({value: i * step, label: format(i * step)})),
@@ -185,9 +186,9 @@ export function logAxis(
 
   const fine = marks([1, 2, 5])
   const found = fine.length <= most ? fine : marks([1])
-  const values = found.length > 1 ? found : [found[0]!, found[0]! * 10]
-  const low = Math.log(values[0]!)
-  const high = Math.log(values.at(-1)!)
+  const values = found.length > 1 ? found : found.flatMap((value) => [value, value * 10])
+  const low = Math.log(Math.min(...values))
+  const high = Math.log(Math.max(...values))
   return {
     ticks: values.map((value) => ({value, label: format(value)})),
     at: (value) => (Math.log(value) - low) / (high - low),

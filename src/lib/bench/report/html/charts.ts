@@ -96,7 +96,8 @@ export function rateChart(shown: Shown[]): Markup | undefined {
   if (curves.length === 0) return undefined
 
   const seconds = largest(listXValues(curves))
-  const target = shown.length === 1 ? shown[0]!.result.plan.rate : undefined
+  const [only] = shown.length === 1 ? shown : []
+  const target = only?.result.plan.rate
   const max = 1.02 * largest(listYValues(curves), target)
   return drawBoth({
     id: 'rate',
@@ -195,8 +196,11 @@ const percentage = (inverse: number) => {
 /** Reads a curve between its points, on logarithmic axes. */
 const interpolate = (points: Point[]) => (x: number) => {
   const next = points.findIndex(([at]) => at >= x)
-  if (next <= 0) return points[next]?.[1]
-  const [x0, y0] = points[next - 1]!
-  const [x1, y1] = points[next]!
+  const before = points[next - 1]
+  const after = points[next]
+  if (!before || !after) return after?.[1]
+
+  const [x0, y0] = before
+  const [x1, y1] = after
   return y0 * (y1 / y0) ** (Math.log(x / x0) / Math.log(x1 / x0))
 }

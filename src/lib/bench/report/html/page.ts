@@ -28,20 +28,25 @@ const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
   const shown = entries.map((entry, i): Shown => ({...entry, color: i}))
   const results = entries.map(({result}) => result)
-  const [only] = results.length === 1 ? results : []
+  const [first] = results
+  if (!first) throw new Error('a report needs at least one result')
+
+  const only = results.length === 1 ? first : undefined
   const titles = [...new Set(results.map(({plan}) => kinds[plan.kind].title))]
-  const title = only ? titles[0]! : `${titles.join(', ')}: ${results.length} results`
+  const title = only
+    ? kinds[only.plan.kind].title
+    : `${titles.join(', ')}: ${results.length} results`
 
   return String(html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
-<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(results[0]!.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
+<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${only ? headline(only) : resultsCard(shown)}
 ${charts(shown)}
 ${shown.map((entry) => details(entry, results.length > 1))}
-<footer><span>Written by nats ${results[0]!.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
+<footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
 `)
 }
