@@ -27,7 +27,10 @@ export function flagTable(flags: {
 /** Splits a flag word into the flag and whether a value is attached. */
 export function flagWord(word: string): {written: string; attached: boolean} {
   if (/^-[^-]./.test(word)) return {written: word.slice(0, 2), attached: true}
-  return {written: word.split('=', 1)[0]!, attached: word.includes('=')}
+
+  const equals = word.indexOf('=')
+  if (equals < 0) return {written: word, attached: false}
+  return {written: word.slice(0, equals), attached: true}
 }
 
 /**

@@ -4,7 +4,7 @@ const SECOND = 1_000_000_000n
 const DAY = 86_400n * SECOND
 
 /** The units of Go, and d, w, M and y as in the Go client. */
-const NANOSECONDS: Record<string, bigint> = {
+const NANOSECONDS = {
   ns: 1n,
   us: 1000n,
   µs: 1000n,
@@ -22,6 +22,8 @@ const NANOSECONDS: Record<string, bigint> = {
   Y: 365n * DAY,
 }
 
+const isUnit = (text: string): text is keyof typeof NANOSECONDS => Object.hasOwn(NANOSECONDS, text)
+
 const UNITS = Object.keys(NANOSECONDS).join('|')
 const DURATION = new RegExp(`^([+-]?)((?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:${UNITS}))+$`)
 const PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNITS})`, 'g')
@@ -34,7 +36,8 @@ export function parseNanoseconds(text: string): Integer | undefined {
   if (!DURATION.test(text)) return undefined
   let total = 0n
   for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(PART)) {
-    total += (BigInt(whole + fraction) * NANOSECONDS[unit]!) / 10n ** BigInt(fraction.length)
+    if (!isUnit(unit)) return undefined
+    total += (BigInt(whole + fraction) * NANOSECONDS[unit]) / 10n ** BigInt(fraction.length)
   }
   return toInteger(text.startsWith('-') ? -total : total)
 }
@@ -51,8 +54,8 @@ export function formatNanoseconds(
 ): string {
   let left = BigInt(nanoseconds)
   const parts = units.map((unit) => {
-    const amount = left / NANOSECONDS[unit]!
-    left -= amount * NANOSECONDS[unit]!
+    const amount = left / NANOSECONDS[unit]
+    left -= amount * NANOSECONDS[unit]
     return amount === 0n ? '' : `${amount}${unit}`
   })
   return parts.join('') || '0s'
@@ -74,7 +77,10 @@ export function parseCount(text: string): Integer | undefined {
   if (!match) return undefined
 
   const [, whole = '', fraction = '', exponent = '0', suffix = ''] = match
-  const power = Number(exponent) + COUNT_POWER[suffix.toLowerCase()]!
+  const suffixPower = COUNT_POWER[suffix.toLowerCase()]
+  if (suffixPower === undefined) return undefined
+
+  const power = Number(exponent) + suffixPower
   if (power > MAX_POWER) return undefined
 
   const scaled = BigInt(whole + fraction) * 10n ** BigInt(power)
@@ -86,9 +92,9 @@ export function parseCount(text: string): Integer | undefined {
 export function parseDecimal(text: string): number | undefined {
   const [, digits, exponent = '0', suffix = ''] =
     /^(\d+(?:\.\d+)?)(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text) ?? []
-  return digits === undefined
-    ? undefined
-    : Number(`${digits}e${Number(exponent) + COUNT_POWER[suffix.toLowerCase()]!}`)
+  const suffixPower = COUNT_POWER[suffix.toLowerCase()]
+  if (digits === undefined || suffixPower === undefined) return undefined
+  return Number(`${digits}e${Number(exponent) + suffixPower}`)
 }
 
 const BYTE_POWER: Record<string, number> = {'': 0, k: 1, m: 2, g: 3, t: 4, p: 5}
@@ -101,8 +107,11 @@ export function parseBytes(text: string): Integer | undefined {
   const match = /^(-?)(\d+)(?:\.(\d+))?\s*(?:([kmgtp])i?b?|b)?$/i.exec(text)
   if (!match) return undefined
   const [, sign, whole = '', fraction = '', suffix = ''] = match
+  const power = BYTE_POWER[suffix.toLowerCase()]
+  if (power === undefined) return undefined
+
   const divisor = 10n ** BigInt(fraction.length)
-  const scaled = BigInt(whole + fraction) * 1024n ** BigInt(BYTE_POWER[suffix.toLowerCase()]!)
+  const scaled = BigInt(whole + fraction) * 1024n ** BigInt(power)
   const rounded = (scaled + divisor / 2n) / divisor
   return toInteger(sign ? -rounded : rounded)
 }

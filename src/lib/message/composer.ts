@@ -158,8 +158,9 @@ export class Composer {
     if (typeof body === 'string') return this.replay(body, count)
 
     const values = {count}
-    const subject = this.subject!.render(values)
-    if (this.subject!.dynamic) checkSubject(subject, 'subject')
+    const template = this.subject!
+    const subject = template.render(values)
+    if (template.dynamic) checkSubject(subject, 'subject')
     const data = this.data(body, count)
     const {encoder} = this.options
     const headers = this.headers.render(values)

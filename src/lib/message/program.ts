@@ -15,7 +15,11 @@ const PIECE = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|(\{\{.*?\}\})|(\s+)|./gsy
  *
  * @throws UsageError for an empty command or an open quote
  */
-export function splitCommand(line: string, flag: string, windows = isWindows): string[] {
+export function splitCommand(
+  line: string,
+  flag: string,
+  windows = isWindows,
+): [string, ...string[]] {
   const words: string[] = []
   let word: string | undefined
   for (const [piece, single, double, escaped, action, space] of line.matchAll(PIECE)) {
@@ -36,11 +40,13 @@ export function splitCommand(line: string, flag: string, windows = isWindows): s
   }
 
   if (word !== undefined) words.push(word)
-  if (words.length === 0 || words[0] === '') {
+
+  const [program, ...args] = words
+  if (!program) {
     throw new UsageError(`${flag}: there is no command in ${JSON.stringify(line)}`)
   }
 
-  return words
+  return [program, ...args]
 }
 
 type ProgramResult = {
@@ -97,7 +103,7 @@ export class Translation {
 
   constructor(command: string) {
     const [program, ...args] = splitCommand(command, '--translate')
-    this.program = program!
+    this.program = program
     this.args = args
   }
 

@@ -105,8 +105,9 @@ function cutting(cut: (token: Buffer, size: number) => Buffer[]): MappingFunctio
     const at = args.token(0)
     const size = args.number(1)
     return (tokens) => {
-      const bytes = Buffer.from(tokens[at]!)
-      return size > 0 && size < bytes.length ? cut(bytes, size).join('.') : tokens[at]!
+      const token = tokens[at]!
+      const bytes = Buffer.from(token)
+      return size > 0 && size < bytes.length ? cut(bytes, size).join('.') : token
     }
   })
 }
@@ -135,9 +136,11 @@ function parseFunction(token: string, source: string[]): Part | undefined {
 
   const call = /\{\{\s*(\w+)\s*\((.*)\)\s*\}\}/.exec(token)
   const [name, list] = short === undefined ? [call?.[1] ?? '', call?.[2]] : ['wildcard', short]
-  if (!NAMES.test(name)) throw refusal('unknown function', token)
+  const known = NAMES.test(name) ? FUNCTIONS[name.toLowerCase()] : undefined
+  if (!known) throw refusal('unknown function', token)
+
   const args = list ? list.split(/,\s*/) : []
-  const {fewest, most, make} = FUNCTIONS[name.toLowerCase()]!
+  const {fewest, most, make} = known
   if (args.length < fewest) throw refusal('not enough arguments passed to the function', token)
   if (args.length > most) throw refusal('too many arguments passed to the function', token)
   return make(readArguments(args, token, source))
@@ -153,12 +156,16 @@ function readArguments(args: string[], token: string, source: string[]): Argumen
   const invalid = () => refusal('function argument is invalid or in the wrong format', token)
   const read = {
     text(i: number) {
-      if (args[i]!.includes(' ')) throw invalid()
-      return args[i]!
+      const text = args[i]
+      if (text === undefined || text.includes(' ')) throw invalid()
+      return text
     },
     number(i: number) {
-      const value = /^ *[+-]?\d+ *$/.test(args[i]!) ? Number(args[i]) : Number.NaN
-      if (!(Math.abs(value) < 2 ** 31)) throw invalid()
+      const text = args[i]
+      if (text === undefined || !/^ *[+-]?\d+ *$/.test(text)) throw invalid()
+
+      const value = Number(text)
+      if (Math.abs(value) >= 2 ** 31) throw invalid()
       return value
     },
     token(i: number) {

@@ -130,19 +130,22 @@ const hex = (change: (digits: string) => string): Verb => ({
     ),
 })
 
+const DECIMAL: Verb = {kinds: ['number'], write: (value, flags) => digits(BigInt(value), 10, flags)}
+const STRING: Verb = {
+  kinds: ['text'],
+  write: (value, {precision}) => [...String(value)].slice(0, precision).join(''),
+}
+
 /** Verbs of Go's fmt package (https://pkg.go.dev/fmt) for whole numbers and texts. */
 const VERBS: Record<string, Verb> = {
-  d: {kinds: ['number'], write: (value, flags) => digits(BigInt(value), 10, flags)},
+  d: DECIMAL,
   x: hex((text) => text),
   X: hex(upper),
-  s: {
-    kinds: ['text'],
-    write: (value, {precision}) => [...String(value)].slice(0, precision).join(''),
-  },
+  s: STRING,
   q: {kinds: ['text'], write: (value) => quote(String(value))},
   v: {
     kinds: ['number', 'text'],
-    write: (value, flags) => (typeof value === 'string' ? VERBS.s! : VERBS.d!).write(value, flags),
+    write: (value, flags) => (typeof value === 'string' ? STRING : DECIMAL).write(value, flags),
   },
 }
 

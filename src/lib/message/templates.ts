@@ -190,9 +190,9 @@ function readAction(
     if (name === 'Random' && !words) return random(args)
 
     const known: Vocabulary = words ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
-    if (!Object.hasOwn(known, name)) throw wrong(`there is no function "${name}"`)
+    const word = Object.hasOwn(known, name) ? known[name] : undefined
+    if (!word) throw wrong(`there is no function "${name}"`)
 
-    const word = known[name]!
     if (typeof word === 'function') {
       const [argument] = args
       if (args.length !== 1 || typeof argument?.fixed !== 'string') {
@@ -212,9 +212,8 @@ function readAction(
     try {
       const kinds = args.map(({kind}) => kind)
       const write = compileFormat(format.fixed, kinds)
-      if (args.every((arg) => arg.fixed !== undefined)) {
-        return fixed('text', write(args.map((arg) => arg.fixed!)))
-      }
+      const constants = args.map((arg) => arg.fixed)
+      if (constants.every((value) => value !== undefined)) return fixed('text', write(constants))
       return {kind: 'text', of: (values) => write(args.map((arg) => arg.of(values)))}
     } catch (error) {
       throw wrong((error as Error).message)

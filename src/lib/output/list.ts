@@ -51,7 +51,8 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
   )
   const widths = fitWidths(head, rows, options, room)
   const kept = [...widths.keys()]
-  const shown = (row: string[]) => kept.map((column) => cut(row[column] ?? '', widths.get(column)!))
+  const sized = [...widths]
+  const shown = (row: string[]) => sized.map(([column, most]) => cut(row[column] ?? '', most))
   const right = (options.right ?? []).map((column) => kept.indexOf(column))
   const texts = {head: shown(head), rows: rows.map(shown)}
   const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
@@ -100,8 +101,9 @@ function fitWidths(
     }
 
     if (excess > 0 && dropped < drop.length) continue
-    if (widths.has(main)) {
-      widths.set(main, Math.min(natural.get(main)!, wanted + Math.max(0, -excess)))
+    const mainWidth = natural.get(main)
+    if (mainWidth !== undefined && widths.has(main)) {
+      widths.set(main, Math.min(mainWidth, wanted + Math.max(0, -excess)))
     }
 
     return widths

@@ -31,9 +31,9 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
     grid[rows - row]![column] = character
   }
 
-  for (let column = 0; column < points; column++) {
-    const from = level[Math.max(0, column - 1)]!
-    const to = level[column]!
+  for (const [column, to] of level.entries()) {
+    // The first column has no previous level.
+    const from = level[column - 1] ?? to
     if (from === to) {
       put(to, column, '─')
     } else {
@@ -55,7 +55,8 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
 function niceTop(value: number): number {
   if (value <= 2) return 2
   const power = 10 ** Math.floor(Math.log10(value))
-  return [1, 2, 4, 5, 10].map((step) => step * power).find((step) => step >= value)!
+  const factor = [1, 2, 4, 5].find((step) => step * power >= value) ?? 10
+  return factor * power
 }
 
 /** At most 7 characters. */

@@ -135,13 +135,14 @@ export class RateBar {
  */
 export function rateLine(options: RateBarOptions, marks: Mark[], width: number) {
   const {label, total, duration: limit, waiting} = options
-  const {done, elapsed} = marks.at(-1)!
+  const latest = marks.at(-1)!
+  const {done, elapsed} = latest
   const start = label ? `${label}  ` : ''
   const passed = duration(Math.floor(elapsed / 1000) * 1000)
   if (done === 0 && waiting) return cutTo(width, `${start}${waiting}, ${passed}`, '', '')
 
   const speeds = marks.slice(1).map((mark, i) => speed(marks[i]!, mark))
-  const now = speed(marks.at(-1 - NOW) ?? marks[0]!, marks.at(-1)!)
+  const now = speed(marks.at(-1 - NOW) ?? marks[0]!, latest)
   const share = Math.min(1, Math.max(total ? done / total : 0, limit ? elapsed / limit : 0))
   const left = Math.min(
     total && now > 0 ? (1000 * (total - done)) / now : Infinity,

@@ -16,12 +16,11 @@ export type Section = {
  * undefined are omitted; one with `rows: []` is a heading.
  */
 export function renderRecord(headline: string, sections: Section[]): string {
-  const kept = sections
-    .map((section) => ({
-      ...section,
-      rows: section.rows.filter((row) => row === null || row[1] !== undefined),
-    }))
-    .filter((section, i) => section.rows.length > 0 || sections[i]!.rows.length === 0)
+  const kept = sections.flatMap((section) => {
+    const rows = section.rows.filter((row) => row === null || row[1] !== undefined)
+    const isHeading = section.rows.length === 0
+    return rows.length > 0 || isHeading ? [{...section, rows}] : []
+  })
 
   const width = largest(
     kept.flatMap(({rows}) => rows.map((row) => row?.[0].length ?? 0)),

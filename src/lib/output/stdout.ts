@@ -74,9 +74,10 @@ function gather(bytes: Uint8Array): void {
 
 export function flush(): void {
   scheduled = false
-  if (pending.length === 0) return
+  const first = pending[0]
+  if (!first) return
 
-  const bytes = pending.length === 1 ? pending[0]! : Buffer.concat(pending, pendingBytes)
+  const bytes = pending.length === 1 ? first : Buffer.concat(pending, pendingBytes)
   pending = []
   pendingBytes = 0
 

@@ -88,11 +88,14 @@ export function fitColumns(
   const widths = fitWidths(natural, head, options, available, between)
   if (!widths) return undefined
 
-  const kept = head.flatMap((_, i) => (widths[i] === undefined ? [] : [i]))
+  const kept = head.flatMap((_, i) => {
+    const width = widths[i]
+    return width === undefined ? [] : [{i, width}]
+  })
   const columns = kept.map(
-    (i): Column => ({width: widths[i]!, right: options.right?.includes(i) || hasAmounts(rows, i)}),
+    ({i, width}): Column => ({width, right: options.right?.includes(i) || hasAmounts(rows, i)}),
   )
-  const shown = (row: string[]) => kept.map((i) => cut(row[i] ?? '', widths[i]!))
+  const shown = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
   return {columns, head: shown(head), rows: rows.map(shown), totals: totals && shown(totals)}
 }
 

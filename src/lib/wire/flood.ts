@@ -25,6 +25,8 @@ export function frame(message: {
   return Buffer.concat([Buffer.from(head), headers ?? Buffer.alloc(0), data, Buffer.from('\r\n')])
 }
 
+type SentBlock = {confirmed: Promise<void>; upTo: number}
+
 type FloodOptions = {
   /** Waits until the server has all sent messages. */
   confirm: () => Promise<void>
@@ -43,9 +45,8 @@ export async function flood(
   const perBlock = Math.max(1, Math.min(count, Math.floor(BLOCK_BYTES / bytes.length)))
   const block = Buffer.alloc(bytes.length * perBlock, bytes)
 
-  const unconfirmed: {confirmed: Promise<void>; upTo: number}[] = []
-  const settleOne = async () => {
-    const {confirmed, upTo} = unconfirmed.shift()!
+  const unconfirmed: SentBlock[] = []
+  const settle = async ({confirmed, upTo}: SentBlock) => {
     await confirmed
     progress(upTo)
   }
@@ -56,11 +57,12 @@ export async function flood(
     sent += messages
     const confirmed = confirm()
 
-    // settleOne() throws the first error; those of other blocks must not count as unhandled.
+    // settle() throws the first error; those of other blocks must not count as unhandled.
     confirmed.catch(() => {})
     unconfirmed.push({confirmed, upTo: sent})
-    if (unconfirmed.length >= WINDOW) await settleOne()
+    const oldest = unconfirmed.length >= WINDOW ? unconfirmed.shift() : undefined
+    if (oldest) await settle(oldest)
   }
 
-  while (unconfirmed.length > 0) await settleOne()
+  for (const remaining of unconfirmed) await settle(remaining)
 }

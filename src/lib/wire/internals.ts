@@ -41,9 +41,10 @@ export const encodedHeaders = (block: Uint8Array | undefined) =>
   block && ({encode: () => block} as unknown as MsgHdrs)
 
 export function getSecurity(nc: NatsConnection) {
-  const {encrypted, socket, route} = getTransport(nc) ?? {}
-  if (!encrypted) return undefined
+  const transport = getTransport(nc)
+  if (!transport?.encrypted) return undefined
 
+  const {socket, route} = transport
   const tls = socket as TLSSocket
   const issuer = Object.entries(tls.getPeerCertificate().issuer ?? {}).map(
     ([name, value]) => `${name}=${value}`,
@@ -55,7 +56,7 @@ export function getSecurity(nc: NatsConnection) {
     /** IANA name. */
     cipher: tls.getCipher().standardName,
     /** The name that the server's certificate was checked for. */
-    server: route!.certified,
+    server: route.certified,
     /** Issuer of the certificate: `CN=…,O=…`. RFC 4514 writes the last part of a name first. */
     issuer: issuer.reverse().join(','),
   }
