@@ -187,8 +187,8 @@ export function logAxis(
   const fine = marks([1, 2, 5])
   const found = fine.length <= most ? fine : marks([1])
   const values = found.length > 1 ? found : found.flatMap((value) => [value, value * 10])
-  const low = Math.log(Math.min(...values))
-  const high = Math.log(Math.max(...values))
+  const low = Math.log(values[0]!)
+  const high = Math.log(values.at(-1)!)
   return {
     ticks: values.map((value) => ({value, label: format(value)})),
     at: (value) => (Math.log(value) - low) / (high - low),
