@@ -2,6 +2,7 @@ import {decodeText} from '../../lib/base/decode-text.ts'
 import {CliError} from '../../lib/base/errors.ts'
 import {isObject, toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
+import {getServerInfo} from '../../lib/connection/server-info.ts'
 import {Args, examples, Flags, filterFlag, mayBeEmpty} from '../../lib/flags/flags.ts'
 import {parseDocument} from '../../lib/formats/json-file.ts'
 import {Requester} from '../../lib/message/requester.ts'
@@ -40,7 +41,7 @@ export default class SchemaRequest extends NatsCommand {
     const nc = await this.connect()
     const body =
       args.body === '-'
-        ? await readBody(openStdin(this.interrupt), nc.info!.max_payload)
+        ? await readBody(openStdin(this.interrupt), getServerInfo(nc).max_payload)
         : args.body
 
     let response: unknown

@@ -1,6 +1,7 @@
 import type {Varz} from '../../api-types/monitoring.ts'
 import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
+import {getServerInfo} from '../../lib/connection/server-info.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'
 import {renderServerInfo} from '../../lib/server/info.ts'
 import type {Answer} from '../../lib/system/answer.ts'
@@ -37,13 +38,14 @@ export default class ServerInfo extends NatsCommand {
     if (nameOrId) return byNameOrId(nameOrId)
     if (archive) return {}
 
-    const {server_id: id, server_name: name} = (await this.connect()).info!
+    const {server_id: id, server_name: name} = getServerInfo(await this.connect())
     return {id, name}
   }
 }
 
 function only(answers: Answer[]): Answer {
-  if (answers.length === 1) return answers[0]!
+  const [answer, other] = answers
+  if (answer && !other) return answer
   const names = answers.map(({server}) => server.name).toSorted()
   throw new UsageError('--archive has several servers', `name one of ${names.join(', ')}`)
 }

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {greatest, type Integer} from '../base/integers.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {type AccountInfo, listTiers, type Usage} from '../jetstream/requirements.ts'
 import {isNearLimit} from '../jetstream/stream-health.ts'
 import {bytes, duration, goDuration, number} from '../output/human.ts'
@@ -104,7 +105,7 @@ export async function identify(nc: NatsConnection) {
   const started = performance.now()
   await nc.flush()
   const rtt = Math.round((performance.now() - started) * 1e6)
-  const info = nc.info!
+  const info = getServerInfo(nc)
   const security = getSecurity(nc)
 
   return {
@@ -132,7 +133,7 @@ export async function identify(nc: NatsConnection) {
 
 /** Whether this is the system account: other accounts get no response to this request. */
 const servesSystem = (nc: NatsConnection): Promise<boolean> =>
-  nc.request(`$SYS.REQ.SERVER.${nc.info!.server_id}.STATSZ`, '', {timeout: 1000}).then(
+  nc.request(`$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`, '', {timeout: 1000}).then(
     () => true,
     () => false,
   )

@@ -2,6 +2,7 @@ import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import {compareVersions} from '../base/versions.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import type {JetStreamApi, Json} from './api.ts'
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */
@@ -28,7 +29,7 @@ const LEVELS: [level: number, version: string][] = [
  *   counts
  */
 export async function jetstreamVersion(api: JetStreamApi): Promise<string> {
-  const connected = api.connection.info!.version
+  const connected = getServerInfo(api.connection).version
   try {
     const info = await accountInfo(api)
     const level = info.api?.level ?? 0

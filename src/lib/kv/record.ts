@@ -3,6 +3,7 @@ import {toUtf8} from '../base/decode-text.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {parseJson} from '../base/json.ts'
 import type {DecodedCheck} from '../codecs/edited.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
 import {parseObject, readBody, readHeaders} from '../message/decode-record.ts'
 import type {HeaderList} from '../message/headers.ts'
@@ -105,7 +106,7 @@ async function* splitInput(
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Buffer[]> {
   // JSON needs up to six characters for a byte, plus the names of the members.
-  const maxLength = 6 * bucket.api.connection.info!.max_payload + 64 * 1024
+  const maxLength = 6 * getServerInfo(bucket.api.connection).max_payload + 64 * 1024
   const chunks = toUtf8(input)
   const start: Uint8Array[] = []
   let first = ''

@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../base/errors.ts'
 import {type Integer, plus} from '../base/integers.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {ApiError, isWrongSequence} from '../jetstream/api.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../jetstream/bucket/kind.ts'
@@ -172,7 +173,7 @@ export async function readValue(
 ) {
   if (given) return Buffer.from(given)
   if (isInputTerminal()) notice('Reading the value from stdin: Ctrl-D ends it')
-  return readBody(openStdin(), bucket.api.connection.info!.max_payload)
+  return readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
 }
 
 /** The number of revisions of the matching keys. */

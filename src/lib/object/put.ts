@@ -1,5 +1,6 @@
 import {nuid as nuids} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {ELECTION_MS, type JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
@@ -52,7 +53,7 @@ type PutHooks = {
 
 /** @throws UsageError for chunks that are larger than the server accepts */
 export function checkChunkSize(api: JetStreamApi, chunkSize: number | undefined): number {
-  const limit = api.connection.info!.max_payload
+  const limit = getServerInfo(api.connection).max_payload
   if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
   if (chunkSize <= limit) return chunkSize
   throw new UsageError(

@@ -1,6 +1,7 @@
 import {createHash} from 'node:crypto'
 import {CliError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
@@ -35,7 +36,7 @@ export function chunkSender(
   const blocks = new Blocks(chunkSize)
   // With IDs, the stream recognizes chunks that are sent again because their acknowledgement was
   // lost.
-  const hasIds = chunkSize + ID_BYTES <= api.connection.info!.max_payload
+  const hasIds = chunkSize + ID_BYTES <= getServerInfo(api.connection).max_payload
   let failure: CliError | undefined
   let isOutcomeUnknown = false
   let chunks = 0

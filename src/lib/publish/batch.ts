@@ -1,5 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError} from '../base/errors.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {type PubAck, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
@@ -81,7 +82,7 @@ export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
   }
 
   try {
-    const input = composer.bodies(() => openStdin(ended), api.connection.info!.max_payload)
+    const input = composer.bodies(() => openStdin(ended), getServerInfo(api.connection).max_payload)
     for await (const message of readAhead(input, options)) {
       if (waiting) await send(waiting, [])
       waiting = message

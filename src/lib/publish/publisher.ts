@@ -2,6 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {delay} from '../base/timer.ts'
 import {flushWithin} from '../connection/flush.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import type {Composer, NumberedOutgoing} from '../message/composer.ts'
 import {createHeaderBlock, type Outgoing} from '../message/outgoing.ts'
 import {openStdin} from '../message/stdin.ts'
@@ -55,7 +56,7 @@ export class Publisher {
 
   /** Maximum size of a message with its headers. */
   get limit(): number {
-    return this.nc.info!.max_payload
+    return getServerInfo(this.nc).max_payload
   }
 
   /** Publishes all messages, and waits until they are confirmed. */

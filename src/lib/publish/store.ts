@@ -1,6 +1,7 @@
 import type {CliError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {delay} from '../base/timer.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import type {PubAck} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'
@@ -113,7 +114,7 @@ class StoreRun {
     this.refusals = new Refusals(this.unit)
     this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
-    this.maxPayload = api.connection.info!.max_payload
+    this.maxPayload = getServerInfo(api.connection).max_payload
 
     this.publisher = new StreamPublisher(api, {
       signal,
@@ -231,9 +232,9 @@ class StoreRun {
     }
 
     const after =
-      flags['keep-going'] || this.storedAfter === 0
+      flags['keep-going'] || !refusals.first || this.storedAfter === 0
         ? ''
-        : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first!.number)}`
+        : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first.number)}`
     if (stored > 0 || signal.aborted) warn(`Stored ${counted(stored, 'message')}${after}`)
 
     if (pending > 0) {

@@ -2,6 +2,7 @@ import {CliError, ExitCode} from '../base/errors.ts'
 import type {Decoder} from '../codecs/decoder.ts'
 import {decodeFlags} from '../codecs/flags.ts'
 import {NatsCommand} from '../command.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {count, emptyIsNone, Flags, type Given, header, repeatable} from '../flags/flags.ts'
 import type {Contradictions} from '../flags/usage.ts'
 import {Composer} from '../message/composer.ts'
@@ -123,7 +124,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     }
 
     if (composer.fromStdin && !raw) this.notice('Reading payload from STDIN')
-    for await (const bodies of composer.bodies(openStdin, nc.info!.max_payload)) {
+    for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         const request = {...composed, subject: subject ?? composed.subject}
         sent++
@@ -200,8 +201,8 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   if (decode === undefined) return undefined
 
   const {isSpecific, parseSchemaFlag} = await import('../codecs/schema-flag.ts')
-  const general = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
-  const isAvro = (text = '') => /\.(avsc|json)(:|$)/i.test(text)
-  const hasSecond = general.length > 1 && isAvro(general[0]) === isAvro(general[1])
-  return hasSecond ? schema.toSpliced(schema.indexOf(general[0]!), 1) : schema
+  const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
+  const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
+  const hasSecond = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
+  return hasSecond ? schema.toSpliced(schema.indexOf(first), 1) : schema
 }

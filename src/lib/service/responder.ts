@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
 import {delay} from '../base/timer.ts'
+import {getServerInfo} from '../connection/server-info.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
 import {
   encodeHeaders,
@@ -76,7 +77,7 @@ export async function respond(
       const {data, block, problem} = sendable(
         result instanceof Promise ? await result : result,
         reply,
-        nc.info!.max_payload,
+        getServerInfo(nc).max_payload,
       )
       nc.publish(reply, data, {headers: encodedHeaders(block)})
       options.onAnswered?.(performance.now() - begun, problem)

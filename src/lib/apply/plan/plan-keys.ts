@@ -1,4 +1,5 @@
 import {type Integer, readInteger} from '../../base/integers.ts'
+import {getServerInfo} from '../../connection/server-info.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {Bucket} from '../../jetstream/bucket/keys.ts'
 import {NO_LOSS} from '../../jetstream/loss/loss.ts'
@@ -104,6 +105,6 @@ function findKeyProblem(
   const takes = (who: string, limit: Integer) =>
     `with its headers it has ${number(size)} bytes, and ${who} takes at most ${number(limit)}`
   if (bucketLimit > 0 && size > bucketLimit) return takes('the bucket', bucketLimit)
-  const serverLimit = connection.info!.max_payload
+  const serverLimit = getServerInfo(connection).max_payload
   return size > serverLimit ? takes('the server', serverLimit) : undefined
 }

@@ -1,6 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {isRefusal} from '../../connection/flush.ts'
+import {getServerInfo} from '../../connection/server-info.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
@@ -145,7 +146,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     try {
       message = this.inFlight.add(
         item,
-        createHeaderBlock(item, this.api.connection.info!.max_payload),
+        createHeaderBlock(item, getServerInfo(this.api.connection).max_payload),
       )
     } catch (error) {
       this.options.onRefused(item, error as CliError)
