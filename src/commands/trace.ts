@@ -53,7 +53,7 @@ export default class Trace extends NatsCommand {
     const route = toRoute(subject, deliver, hops)
 
     this.log(renderRoute(route, flags.timestamp))
-    if (hops[0]!.error) {
+    if (hops[0].error) {
       throw new CliError(`not permitted to publish to "${subject}"`, {
         exitCode: ExitCode.Auth,
         result: route,

@@ -58,7 +58,7 @@ export default class KvDel extends NatsCommand {
       return removedBucket(name, removed)
     }
 
-    const key = checkKey(args.key!)
+    const key = checkKey(args.key)
     const bucket = await Bucket.open(await this.jetstream(), name)
     const hasValue = await checkHasValue(bucket, key, this.notice)
     if (flags['dry-run']) {

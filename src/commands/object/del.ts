@@ -111,7 +111,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       return removedBucket(bucket, removed)
     }
 
-    return this.removeOne(bucket, args.file!, flags)
+    return this.removeOne(bucket, args.file, flags)
   }
 
   private confirmIn(bucket: string, plan: LossPlan, flags: LossFlags): Promise<Announcement> {

@@ -53,16 +53,16 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const {args, flags} = await this.parse(ObjectPut)
     const {description} = flags
     const bucket = args.bucket
-    const isStdin = readsStdin(args.file, false)
-    if (isStdin && flags.name === undefined) throw new UsageError('--name is needed to store stdin')
+    const file = readsStdin(args.file, false) ? undefined : args.file
+    const wanted = flags.name ?? (file === undefined ? undefined : nameOfFile(file))
+    if (wanted === undefined) throw new UsageError('--name is needed to store stdin')
 
-    const name = checkObjectName(flags.name ?? nameOfFile(args.file!))
+    const name = checkObjectName(wanted)
     const headers = valuesByName(parseHeaders(flags.header))
     const metadata = metadataMap(flags.metadata ?? [])
 
-    const source: UploadSource = isStdin
-      ? pipeSource('stdin', openStdin())
-      : await openSource(args.file!)
+    const source: UploadSource =
+      file === undefined ? pipeSource('stdin', openStdin()) : await openSource(file)
 
     try {
       const api = await this.jetstream()

@@ -85,7 +85,9 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     }
 
     if (isDry) {
-      for (const action of plan.actions) report(action, action.problem)
+      for (const action of plan.actions) {
+        report(action, 'problem' in action ? action.problem : undefined)
+      }
     } else {
       const question = this.listDeletions(plan, noun, place, flags)
       const change = {

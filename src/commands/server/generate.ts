@@ -19,6 +19,7 @@ import {
   basics,
   type TemplateName,
   type TemplateServer,
+  type TemplateServers,
   templates,
 } from '../../lib/server/templates.ts'
 
@@ -87,7 +88,7 @@ export default class ServerGenerate extends NatsCommand {
     const files =
       flags.operator === undefined
         ? await templates[template].create(servers, choices)
-        : await this.configurationFor(flags.operator, servers[0]!)
+        : await this.configurationFor(flags.operator, servers[0])
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
     if (existing.length > 0) {
@@ -98,7 +99,7 @@ export default class ServerGenerate extends NatsCommand {
 
     this.log(`Wrote to ${folder}: ${Object.keys(files).join(', ')}`)
     this.notice(
-      `start each server: cd ${quoteForShell(folder)} && nats-server -c ${servers[0]!.name}.conf`,
+      `start each server: cd ${quoteForShell(folder)} && nats-server -c ${servers[0].name}.conf`,
     )
 
     if ('app.json' in files) {
@@ -125,10 +126,10 @@ export default class ServerGenerate extends NatsCommand {
 type Places = {hosts?: string; port?: number}
 
 function planServers(
-  suffixes: string[],
+  suffixes: [string, ...string[]],
   name: string,
   {hosts = '127.0.0.1', port = 4222}: Places,
-): TemplateServer[] {
+): TemplateServers {
   if (!/^[\w-]+$/.test(name)) {
     throw new UsageError(`--name: ${quote(name)} is invalid: use only letters, digits, - and _`)
   }
@@ -144,10 +145,14 @@ function planServers(
     )
   }
 
-  return suffixes.map((suffix, i) => {
-    const place = given.length === 1 ? {host: given[0]!, port: port + i} : {host: given[i]!, port}
+  const planServer = (suffix: string, i: number): TemplateServer => {
+    const place =
+      given.length === 1 ? {host: hosts.trim(), port: port + i} : {host: given[i]!, port}
     return {name: name + suffix, ...place}
-  })
+  }
+
+  const [first, ...others] = suffixes
+  return [planServer(first, 0), ...others.map((suffix, i) => planServer(suffix, i + 1))]
 }
 
 type Certificates = {cert?: string; key?: string; ca?: string}

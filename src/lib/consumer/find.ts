@@ -61,15 +61,18 @@ export function consumerFilter(
   criteria.someBelow(options.pending, ({num_pending = 0}) => num_pending)
   criteria.add(
     idle,
-    ({created, delivered}) => now - Date.parse(delivered?.last_active ?? created) >= idle!,
+    ({created, delivered}, time) => now - Date.parse(delivered?.last_active ?? created) >= time,
   )
-  criteria.add(created, (info) => now - Date.parse(info.created) >= created!)
+  criteria.add(created, (info, age) => now - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
   criteria.add(options.pinned, ({priority_groups}) =>
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
   )
-  criteria.add(level, ({config}) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= level!)
+  criteria.add(
+    level,
+    ({config}, least) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= least,
+  )
 
   const condition = expression === undefined ? undefined : compileCondition(expression)
   if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))

@@ -82,7 +82,7 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Memory Storage', config.mem_storage || undefined],
     ['Paused Until Deadline', pauseDeadline(info)],
     ['Priority Policy', grouped ? words(config.priority_policy) : undefined],
-    ['Priority Groups', grouped ? groups!.join(', ') : undefined],
+    ['Priority Groups', groups?.length ? groups.join(', ') : undefined],
     [
       'Pinned TTL',
       config.priority_policy === 'pinned_client'

@@ -6,6 +6,8 @@ import type {JetStreamApi} from './api.ts'
 import {type ClusterInfo, listPeers, type RaftGroup, stepDown} from './cluster-info.ts'
 
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
+/** A member of a cluster that has a leader. */
+type LedMember = {name: string; leader: string; peers: ReturnType<typeof listPeers>}
 /** Moves the leader of `name` to another server. */
 type Move = {name: string; from: string; to: string}
 /**
@@ -25,24 +27,25 @@ export type LeaderPlan = {
  * no moves.
  */
 export function planBalance(members: BalanceMember[]): LeaderPlan[] {
-  const clusters = new Map<string, BalanceMember[]>()
-  for (const member of members) {
-    const name = member.cluster?.name
-    if (name && member.cluster?.leader) clusters.set(name, [...(clusters.get(name) ?? []), member])
+  const clusters = new Map<string, LedMember[]>()
+  for (const {name, cluster} of members) {
+    if (!cluster?.name || !cluster.leader) continue
+    const member = {name, leader: cluster.leader, peers: listPeers(cluster)}
+    clusters.set(cluster.name, [...(clusters.get(cluster.name) ?? []), member])
   }
   return [...clusters].map(([cluster, list]) => planCluster(cluster, list))
 }
 
-function planCluster(cluster: string, members: BalanceMember[]): LeaderPlan {
+function planCluster(cluster: string, members: LedMember[]): LeaderPlan {
   const counts = new Map<string, number>()
-  for (const {cluster: info} of members) {
-    for (const name of [info!.leader!, ...listPeers(info).map((peer) => peer.name)]) {
+  for (const {leader, peers} of members) {
+    for (const name of [leader, ...peers.map((peer) => peer.name)]) {
       counts.set(name, 0)
     }
   }
 
   const add = (server: string, change: number) => counts.set(server, counts.get(server)! + change)
-  for (const {cluster: info} of members) add(info!.leader!, 1)
+  for (const {leader} of members) add(leader, 1)
   const leaders = new Map(counts)
 
   const unmoved = new Map(members.map((member) => [member.name, member]))
@@ -59,15 +62,11 @@ function planCluster(cluster: string, members: BalanceMember[]): LeaderPlan {
   return {cluster, leaders, target: Math.ceil(members.length / counts.size), moves}
 }
 
-function bestMove(
-  unmoved: Map<string, BalanceMember>,
-  counts: Map<string, number>,
-): Move | undefined {
+function bestMove(unmoved: Map<string, LedMember>, counts: Map<string, number>): Move | undefined {
   let best: Move | undefined
   let bestGain = 1
-  for (const {name, cluster} of unmoved.values()) {
-    const from = cluster!.leader!
-    for (const {name: to, offline, current} of listPeers(cluster)) {
+  for (const {name, leader: from, peers} of unmoved.values()) {
+    for (const {name: to, offline, current} of peers) {
       const gain = counts.get(from)! - counts.get(to)!
       if (offline || current === false || gain <= bestGain) continue
       best = {name, from, to}

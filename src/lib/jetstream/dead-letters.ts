@@ -49,8 +49,9 @@ export function findStoreDefect({config, state}: StreamInfo): string | undefined
 
 /** Whether a stream stores nothing but dead letters. */
 export const hasOnlyDeadLetters = ({subjects}: Pick<StreamConfig, 'subjects'>): boolean =>
-  Boolean(subjects?.length) &&
-  subjects!.every((subject) => DEAD_LETTER_SUBJECTS.some((all) => covers(all, subject)))
+  Array.isArray(subjects) &&
+  subjects.length > 0 &&
+  subjects.every((subject) => DEAD_LETTER_SUBJECTS.some((all) => covers(all, subject)))
 
 type Limited = {name: string; config: Pick<ConsumerConfig, 'max_deliver' | 'ack_policy'>}
 

@@ -2,7 +2,7 @@ import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {parseNanoseconds} from '../base/units.ts'
 import {ApiError, explainFailure, type JetStreamApi, type Json} from './api.ts'
-import {configNeeds, differences} from './config/fields.ts'
+import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
 import type {Announcement} from './loss/announcement.ts'
@@ -26,6 +26,8 @@ function longestWindow({description}: ApiError): Integer | undefined {
   return limit === undefined ? undefined : parseNanoseconds(limit)
 }
 
+type CreateOptions = {chooseLimit?: boolean; requestWindow?: boolean; fields?: Fields}
+
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
  *
@@ -40,7 +42,7 @@ export async function createStream(
   api: JetStreamApi,
   config: StreamConfig,
   announcement: Announcement,
-  {chooseLimit = false, requestWindow = false, fields = STREAM_FIELDS} = {},
+  {chooseLimit = false, requestWindow = false, fields = STREAM_FIELDS}: CreateOptions = {},
 ): Promise<StreamInfo> {
   checkName('stream', config.name)
   const needs = configNeeds(config, fields)
@@ -113,7 +115,7 @@ export async function updateStream(
   before: StreamConfig,
   config: StreamConfig,
   announcement: Announcement,
-  fields = STREAM_FIELDS,
+  fields: Fields = STREAM_FIELDS,
 ): Promise<StreamInfo> {
   if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
     throw new UsageError(

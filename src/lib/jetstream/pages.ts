@@ -82,7 +82,7 @@ export async function collectPages<T>(
 ): Promise<Listing<T>> {
   for (let attempt = 1; ; attempt++) {
     const pages = await readPages(fetch, key)
-    const {total} = pages[0]!
+    const {total} = pages[0]
     if (attempt < ATTEMPTS && pages.some((page) => page.total !== total)) continue
 
     const listing = merge<T>(pages, key)
@@ -98,9 +98,12 @@ export async function collectPages<T>(
   }
 }
 
-async function readPages(fetch: (offset: number) => Promise<Page>, key: string): Promise<Page[]> {
+async function readPages(
+  fetch: (offset: number) => Promise<Page>,
+  key: string,
+): Promise<[Page, ...Page[]]> {
   const first = await fetch(0)
-  const pages = [first]
+  const pages: [Page, ...Page[]] = [first]
 
   // Missing entries count, too, so that the number of entries can be lower than the limit.
   const step = Number(first.limit) || entries(first, key).length

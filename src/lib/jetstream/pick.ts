@@ -145,11 +145,11 @@ export const consumerArgs = {
   consumer: Args.string({description: 'Consumer name; prompts in a terminal if omitted'}),
 }
 
-type Test<T> = (item: T) => boolean
+type Test<T, V> = (item: T, value: V) => boolean
 
 /** The filters of a find command, which must all match. With `invert`, each filter is inverted. */
 export class Criteria<T> {
-  private readonly tests: Test<T>[] = []
+  private readonly tests: ((item: T) => boolean)[] = []
   private readonly invert: boolean
 
   constructor(invert = false) {
@@ -158,18 +158,25 @@ export class Criteria<T> {
 
   /**
    * @param flag the value of the flag; undefined and false add no filter
+   * @param test gets an item and the value of the flag
    * @param inverted if it is not the opposite of `test`
    */
-  add(flag: unknown, test: Test<T>, inverted: Test<T> = (item) => !test(item)): void {
-    if (flag !== undefined && flag !== false) this.tests.push(this.invert ? inverted : test)
+  add<V>(
+    flag: V | undefined | false,
+    test: Test<T, V>,
+    inverted: Test<T, V> = (item, value) => !test(item, value),
+  ): void {
+    if (flag === undefined || flag === false) return
+    const chosen = this.invert ? inverted : test
+    this.tests.push((item) => chosen(item, flag))
   }
 
   /** At most `limit`; inverted, at least `limit`. */
   atMost(limit: number | undefined, count: (item: T) => number): void {
     this.add(
       limit,
-      (item) => count(item) <= limit!,
-      (item) => count(item) >= limit!,
+      (item, limit) => count(item) <= limit,
+      (item, limit) => count(item) >= limit,
     )
   }
 
@@ -177,8 +184,8 @@ export class Criteria<T> {
   someBelow(limit: number | undefined, count: (item: T) => Integer): void {
     this.add(
       limit || undefined,
-      (item) => count(item) > 0 && count(item) < limit!,
-      (item) => count(item) > limit!,
+      (item, limit) => count(item) > 0 && count(item) < limit,
+      (item, limit) => count(item) > limit,
     )
   }
 

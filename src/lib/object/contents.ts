@@ -78,7 +78,8 @@ export const isRead = (stored: StoredObject): stored is StoredMeta => stored.met
 
 /** @throws CliError (9) that names the broken metadata; `result` is the readable part */
 export function refuseBroken(bucket: string, {broken}: Contents, result: unknown): void {
-  if (broken.length > 0) throw brokenMetadata(bucket, broken, result)
+  const [first, ...others] = broken
+  if (first) throw brokenMetadata(bucket, [first, ...others], result)
 }
 
 /**

@@ -160,13 +160,17 @@ export async function findMeta(
  *
  * @param result the readable part
  */
-export function brokenMetadata(bucket: string, broken: StoredObject[], result?: unknown): CliError {
+export function brokenMetadata(
+  bucket: string,
+  broken: [StoredObject, ...StoredObject[]],
+  result?: unknown,
+): CliError {
   const names = broken.map(({subject}) =>
-    quote(Buffer.from(subject.split('.').at(-1)!, 'base64url').toString()),
+    quote(Buffer.from(subject.slice(subject.lastIndexOf('.') + 1), 'base64url').toString()),
   )
   return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
     exitCode: ExitCode.Partial,
-    hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0]!.subject}'`,
+    hint: `look at it: nats stream get ${toStreamName(OBJECT, bucket)} --last-for '${broken[0].subject}'`,
     result,
   })
 }

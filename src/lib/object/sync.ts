@@ -92,18 +92,19 @@ function locate(folder: string, name: string): {path: string; stats: Stats | und
 
 /**
  * A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one.
+ * `modified` is when the file to delete was last modified.
  */
-export type SyncAction = {
-  action: 'put' | 'get' | 'delete'
-  name: string
-  size: number
-  file?: string
-  /** When the file to delete was last modified. */
-  modified?: number
-  before?: StoredMeta
-  /** Why the action cannot be carried out. */
-  problem?: unknown
-}
+type PossibleAction = {name: string; size: number} & (
+  | {action: 'put'; file: string; before?: StoredMeta}
+  | {action: 'get'; file: string; before: StoredMeta}
+  | {action: 'delete'; before: StoredMeta}
+  | {action: 'delete'; file: string; modified: number}
+)
+
+/** A transfer that cannot be carried out, and why. */
+type ImpossibleAction = {action: 'put' | 'get'; name: string; size: number; problem: unknown}
+
+export type SyncAction = PossibleAction | ImpossibleAction
 
 export type SyncPlan = {actions: SyncAction[]; unchanged: number}
 
@@ -121,7 +122,7 @@ export async function planUpload(
       if (before && (await isSame(before, local))) plan.unchanged++
       else plan.actions.push({action: 'put', name, size, file, before})
     } catch (problem) {
-      plan.actions.push({action: 'put', name, size, file, problem})
+      plan.actions.push({action: 'put', name, size, problem})
     }
   }
 
@@ -220,7 +221,7 @@ export async function carryOut(
   await forEachConcurrently(actions, CONCURRENCY, async (action) => {
     if (hooks.signal.aborted || failure) return
     try {
-      if (action.problem) throw action.problem
+      if ('problem' in action) throw action.problem
       await perform(api, sides, action, hooks)
       hooks.done(action)
     } catch (error) {
@@ -235,16 +236,17 @@ export async function carryOut(
 async function perform(
   api: JetStreamApi,
   {folder, bucket}: Sides,
-  planned: SyncAction,
+  planned: PossibleAction,
   {announcement, signal, warn}: SyncHooks,
 ) {
-  const {action, name, file, modified, before} = planned
-  if (action === 'put') {
+  const {name} = planned
+  if (planned.action === 'put') {
+    const {file, before} = planned
     const [{putObject}, {openSource}] = await Promise.all([
       import('./put.ts'),
       import('./source.ts'),
     ])
-    const source = await openSource(file!)
+    const source = await openSource(file)
 
     try {
       const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
@@ -261,19 +263,20 @@ async function perform(
     } finally {
       await source.close()
     }
-  } else if (action === 'get') {
+  } else if (planned.action === 'get') {
     const {getFile} = await import('./get.ts')
-    makeFolder(dirname(file!))
+    makeFolder(dirname(planned.file))
     // Located again, because the file may have become a link.
-    await getFile(api, before!, locate(folder, name), {}, {signal, warn})
-  } else if (file) {
+    await getFile(api, planned.before, locate(folder, name), {}, {signal, warn})
+  } else if ('file' in planned) {
+    const {file, modified} = planned
     if (lstatSync(file).mtimeMs !== modified) {
       throw new CliError('the file was changed in the meantime')
     }
     await removeFile(folder, file)
   } else {
     const {removeObject} = await import('./commit.ts')
-    await removeObject(api, bucket, before!, announcement)
+    await removeObject(api, bucket, planned.before, announcement)
   }
 }
 

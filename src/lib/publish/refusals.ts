@@ -10,7 +10,7 @@ export class Refusals {
   count = 0
   /** The first one in the order of the input. */
   first?: {number: number; error: CliError}
-  private readonly reasons = new Map<string, {error: CliError; numbers: number[]}>()
+  private readonly reasons = new Map<string, {error: CliError; numbers: [number, ...number[]]}>()
   private readonly unit: Unit
 
   constructor(unit: Unit) {
@@ -34,7 +34,7 @@ export class Refusals {
   list(): string[] {
     const list = [...this.reasons.values()]
     for (const {numbers} of list) numbers.sort((a, b) => a - b)
-    list.sort((a, b) => a.numbers[0]! - b.numbers[0]!)
+    list.sort((a, b) => a.numbers[0] - b.numbers[0])
     return list.map(({error, numbers}) => {
       const [outcome, why] =
         error instanceof UnknownOutcomeError
@@ -54,7 +54,8 @@ export class Refusals {
 
   /** The error after continuing to the end. */
   partly(stored: number): CliError {
-    const exitCode = stored > 0 ? ExitCode.Partial : this.first!.error.exitCode
+    const {error: first} = this.first!
+    const exitCode = stored > 0 ? ExitCode.Partial : first.exitCode
     const all = counted(this.count + stored, this.unit ?? 'message')
     const unknown = [...this.reasons.values()]
       .filter(({error}) => error instanceof UnknownOutcomeError)
@@ -62,7 +63,7 @@ export class Refusals {
     const uncertain = unknown > 0 ? `, or not known to be (${number(unknown)})` : ''
     return new CliError(`${number(this.count)} of ${all} not stored${uncertain}`, {
       exitCode,
-      hint: this.first!.error.hint,
+      hint: first.hint,
     })
   }
 }

@@ -121,7 +121,7 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
     ...(gateway.name ? [] : ['Super Cluster']),
   ]
 
-  const shown = sections.filter(({title}) => !absent.includes(title!))
+  const shown = sections.filter(({title}) => !title || !absent.includes(title))
   return renderRecord(`Server information for ${server.name} (${server.id})`, shown)
 }
 

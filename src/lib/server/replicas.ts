@@ -39,7 +39,7 @@ export function compareReplicas(
   replicas: Replica[],
   figures: {[figure: string]: string},
 ): Compared[][] {
-  const groups = new Map<string, Replica[]>()
+  const groups = new Map<string, Group>()
   for (const replica of replicas) {
     const {account, stream, consumer, raft_group} = replica
     const key = JSON.stringify([account, stream, consumer, raft_group])
@@ -53,8 +53,10 @@ export function compareReplicas(
     .map(([, group]) => compareGroup(group, figures))
 }
 
-function compareGroup(group: Replica[], figures: {[figure: string]: string}): Compared[] {
-  const model = group.find(({server, leader}) => server === leader) ?? group[0]!
+type Group = [Replica, ...Replica[]]
+
+function compareGroup(group: Group, figures: {[figure: string]: string}): Compared[] {
+  const model = group.find(({server, leader}) => server === leader) ?? group[0]
   const leaders = new Set(group.map(({leader}) => leader).filter(Boolean))
   const compare = (replica: Replica): Compared => {
     const {leader, state} = replica

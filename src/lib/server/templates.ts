@@ -13,13 +13,15 @@ export type Choices = {
 
 export type TemplateServer = {name: string; host: string; port: number}
 
+export type TemplateServers = [TemplateServer, ...TemplateServer[]]
+
 type Files = Record<string, string>
 
 type Template = {
   summary: string
   /** The suffix of each server's name. */
-  servers: string[]
-  create(servers: TemplateServer[], choices: Choices): Promise<Files>
+  servers: [string, ...string[]]
+  create(servers: TemplateServers, choices: Choices): Promise<Files>
 }
 
 export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'tls'
@@ -33,9 +35,9 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server with JetStream, without login on the local machine',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(formatUrl(server!), choices)
-      const open = isLocal(server!.host) ? 'no_auth_user: app\n' : ''
-      return {[`${server!.name}.conf`]: basics(server!) + accounts + open, ...contexts}
+      const {accounts, contexts} = await users(formatUrl(server), choices)
+      const open = isLocal(server.host) ? 'no_auth_user: app\n' : ''
+      return {[`${server.name}.conf`]: basics(server) + accounts + open, ...contexts}
     },
   },
   cluster: {
@@ -67,24 +69,26 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'A hub and a leaf node, each with its own JetStream domain',
     servers: ['-hub', '-leaf'],
     async create([hub, leaf], choices) {
-      const {accounts, contexts, context} = await users(formatUrl(leaf!), choices)
+      if (!leaf) throw new Error('the template leafnode needs two servers')
+
+      const {accounts, contexts, context} = await users(formatUrl(leaf), choices)
       const password = generatePassword()
-      const port = hub!.port + 3200
+      const port = hub.port + 3200
       const listener = `leafnodes {
-  listen: "${listenOn(hub!.host)}:${port}"
+  listen: "${listenOn(hub.host)}:${port}"
   authorization { user: leaf, password: "${password}", account: APP }
 }
 `
 
       const remote = `leafnodes {
-  remotes: [{url: "nats-leaf://leaf:${password}@${hub!.host}:${port}", account: APP}]
+  remotes: [{url: "nats-leaf://leaf:${password}@${hub.host}:${port}", account: APP}]
 }
 `
 
       return {
-        [`${hub!.name}.conf`]: `${basics(hub!, 'hub')}${listener}\n${accounts}`,
-        [`${leaf!.name}.conf`]: `${basics(leaf!, 'leaf')}${remote}\n${accounts}`,
-        'hub.json': context('app', formatUrl(hub!)),
+        [`${hub.name}.conf`]: `${basics(hub, 'hub')}${listener}\n${accounts}`,
+        [`${leaf.name}.conf`]: `${basics(leaf, 'leaf')}${remote}\n${accounts}`,
+        'hub.json': context('app', formatUrl(hub)),
         ...contexts,
       }
     },
@@ -98,12 +102,12 @@ export const templates: Record<TemplateName, Template> = {
       const context = (user: string) =>
         contextToText({
           ...emptyContext,
-          url: formatUrl(server!),
+          url: formatUrl(server),
           creds: resolve(folder, `${user}.creds`),
         })
 
       return {
-        [`${server!.name}.conf`]: `${basics(server!)}${config}`,
+        [`${server.name}.conf`]: `${basics(server)}${config}`,
         'app.json': context('app'),
         'sys.json': context('sys'),
         ...creds,
@@ -115,13 +119,13 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server with JetStream and TLS, for an existing certificate',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(formatUrl(server!).replace('nats:', 'tls:'), choices)
+      const {accounts, contexts} = await users(formatUrl(server).replace('nats:', 'tls:'), choices)
       const tls = `tls {
   cert_file: ${JSON.stringify(resolve(choices.cert!))}
   key_file: ${JSON.stringify(resolve(choices.key!))}
 }
 `
-      return {[`${server!.name}.conf`]: `${basics(server!)}${tls}\n${accounts}`, ...contexts}
+      return {[`${server.name}.conf`]: `${basics(server)}${tls}\n${accounts}`, ...contexts}
     },
   },
 }

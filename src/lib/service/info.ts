@@ -48,17 +48,19 @@ export function withEndpoints(instances: Known[], pattern: RegExp): Known[] {
  * of their statistics.
  */
 export function renderInfo(instances: Known[]): Text {
-  const alike = new Map<string, Known[]>()
+  const alike = new Map<string, [Known, ...Known[]]>()
   for (const instance of instances) {
     const {version, description, metadata, endpoints} = instance.info
     const setup = toJson([version, description, metadata, endpoints])
-    alike.set(setup, [...(alike.get(setup) ?? []), instance])
+    const group = alike.get(setup)
+    if (group) group.push(instance)
+    else alike.set(setup, [instance])
   }
   return join([...alike.values()].map(renderAlike), '\n\n')
 }
 
-function renderAlike(instances: Known[]): Text {
-  const {info, stats} = instances[0]!
+function renderAlike(instances: [Known, ...Known[]]): Text {
+  const {info, stats} = instances[0]
   const isOne = instances.length === 1
   const sections: Section[] = [
     {

@@ -30,6 +30,9 @@ const ofContext = Object.keys(globalFlags).filter(
   (flag) => findSettingNames(flag).key && flag !== 'colors',
 )
 
+/** A flag as it was written, and its value. */
+type FlagWords = [written: string] | [written: string, value: string]
+
 /**
  * The settings of a shell: global flags for all commands, and the context as it was when the shell
  * began or `use` named it. The context is kept in the environment of this process, where commands,
@@ -37,7 +40,7 @@ const ofContext = Object.keys(globalFlags).filter(
  */
 export class ShellSettings {
   /** Global flags by their names, as words. */
-  private flags: Map<string, string[]>
+  private flags: Map<string, FlagWords>
   /** The selected context and the file of the one in use, when they were last read. */
   private seen: {selected?: string; text?: string}
 
@@ -94,7 +97,7 @@ export class ShellSettings {
   private resolve(): Settings {
     const given = [...this.flags].map(([name, [written, value]]) => [
       name,
-      value ?? !written!.startsWith('--no-'),
+      value ?? !written.startsWith('--no-'),
     ])
     return resolveSettings(Object.fromEntries(given), process.env, this.context)
   }
@@ -176,7 +179,7 @@ export class ShellSettings {
   /** The flags without secrets. */
   get shown(): string[] {
     return [...this.flags].map(([name, [flag, value]]) => {
-      if (value === undefined) return flag!
+      if (value === undefined) return flag
       const isSecret = isSecretName(name) || (name === 'user' && !this.flags.has('password'))
       return `${flag} ${isSecret ? MASK : quoteForShell(maskValue(name, value))}`
     })
@@ -191,7 +194,7 @@ export class ShellSettings {
     const {context} = this
     const added = [...this.flags].flatMap(([name, [written, value]]): [string, unknown][] => {
       const {env: variable, key} = findSettingNames(name)
-      return key && !variable ? [[key, value ?? !written!.startsWith('--no-')]] : []
+      return key && !variable ? [[key, value ?? !written.startsWith('--no-')]] : []
     })
     if (added.length === 0) return {words, env}
 
@@ -249,8 +252,8 @@ function find(action: string, written: string): FlagShape & {name: string} {
  *
  * @throws UsageError
  */
-function readFlags(words: string[]): Map<string, string[]> {
-  const flags = new Map<string, string[]>()
+function readFlags(words: string[]): Map<string, FlagWords> {
+  const flags = new Map<string, FlagWords>()
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
     const {written, attached} = flagWord(word)

@@ -233,12 +233,14 @@ export class Shell implements Session {
       case 'quit':
         this.exitCode = Number(args[0] ?? 0) & 255
         return 'exit'
-      case 'use':
-        if (args.length !== 1) {
+      case 'use': {
+        const [context] = args
+        if (context === undefined || args.length > 1) {
           throw new UsageError('use needs the name of a context', 'see: context ls')
         }
-        this.settings.use(args[0]!)
+        this.settings.use(context)
         return 0
+      }
       case 'set':
         if (args.length > 0) this.settings.set(args)
         else print(this.shownFlags())
@@ -344,7 +346,9 @@ export class Shell implements Session {
       ? found.map(({value}) => quoteForShell(value))
       : completePath(word)
     const all = [...own, ...values]
-    return [all.length === 1 && !all[0]!.endsWith('/') ? [`${all[0]} `] : all, last]
+    const [first] = all
+    const isComplete = first !== undefined && all.length === 1 && !first.endsWith('/')
+    return [isComplete ? [`${first} `] : all, last]
   }
 
   /** The words of a `nats` command that takes the same names, for completion. */

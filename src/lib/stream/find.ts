@@ -84,17 +84,28 @@ function buildCriteria(options: FindStreamOptions, now: number): Criteria<Stream
   const criteria = new Criteria<StreamInfo>(options.invert)
   const server = readPattern('--server-name', options['server-name'])
   const cluster = readPattern('--cluster', options.cluster)
-  criteria.add(server, ({cluster}) => serverNames(cluster).some((name) => server!.test(name)))
-  criteria.add(cluster, ({cluster: info}) => cluster!.test(info?.name ?? '') && Boolean(info?.name))
+  criteria.add(server, ({cluster}, pattern) =>
+    serverNames(cluster).some((name) => pattern.test(name)),
+  )
+  criteria.add(
+    cluster,
+    ({cluster: info}, pattern) => pattern.test(info?.name ?? '') && Boolean(info?.name),
+  )
   criteria.add(options.empty, ({state}) => state.messages === 0)
-  criteria.add(idle, ({state}) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > idle!)
-  criteria.add(created, (info) => isTime(info.created) && now - Date.parse(info.created) > created!)
+  criteria.add(
+    idle,
+    ({state}, time) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > time,
+  )
+  criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
   criteria.atMost(options.consumers, ({state}) => state.consumer_count)
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
   criteria.add(leader, (info) => info.cluster?.leader === leader)
-  criteria.add(level, ({config}) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= level!)
+  criteria.add(
+    level,
+    ({config}, least) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= least,
+  )
   return criteria
 }
 

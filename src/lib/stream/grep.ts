@@ -32,13 +32,16 @@ export type MatchOptions = {
 export function compileMatcher({places, jsonPath, invert = false, ...options}: MatchOptions) {
   const test = compilePattern(options)
   const texts = jsonPath === undefined ? undefined : compileJsonPath(jsonPath)
-  const inJson = ({data}: Message) =>
-    texts!(tryJson(toText(data))).some((v) => test(typeof v === 'string' ? v : toJson(v)))
+  const inBody = ({data}: Message) => {
+    const text = toText(data)
+    if (!texts) return test(text)
+    return texts(tryJson(text)).some((v) => test(typeof v === 'string' ? v : toJson(v)))
+  }
 
   const inPlace: {[place in GrepPlace]: (message: Message) => boolean} = {
     subject: ({subject}) => test(subject),
     headers: ({headers = []}) => headerLines(headers).some(test),
-    body: texts ? inJson : ({data}) => test(toText(data)),
+    body: inBody,
   }
 
   const searched = texts ? (['body'] as const) : places

@@ -169,12 +169,14 @@ export function renderStreams(title: string, streams: StreamInfo[]): Span {
   return renderTable(title, head, rows, {shorten: [1], drop: [2, 1, 5]})
 }
 
+type SubjectCells = [subject: string, count: string]
+
 /** A longer list of subjects has one column, which is easier to search. */
 const MAX_MULTI_COLUMN = 1000
 
 /** Renders subjects and their message counts in up to three columns. */
 export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
-  const cells = subjects.map(({name, messages}) => [name, number(messages)])
+  const cells = subjects.map(({name, messages}): SubjectCells => [name, number(messages)])
   const across =
     cells.length > MAX_MULTI_COLUMN
       ? 1
@@ -188,9 +190,8 @@ export function renderSubjects(title: string, subjects: Subject[], width: number
 }
 
 /** The width of the widest subject with its count and the frame. */
-const widest = (cells: string[][]): number =>
+const widest = (cells: SubjectCells[]): number =>
   cells.reduce(
-    (most, [subject, count]) =>
-      Math.max(most, textWidth(subject!) + Math.max(5, count!.length) + 6),
+    (most, [subject, count]) => Math.max(most, textWidth(subject) + Math.max(5, count.length) + 6),
     1,
   )

@@ -30,7 +30,7 @@ export async function traceMessage(
   nc: NatsConnection,
   {subject, headers = [], data}: Outgoing,
   {deliver, timeout}: {deliver: boolean; timeout: number},
-): Promise<Hop[]> {
+): Promise<[Hop, ...Hop[]]> {
   const {version = ''} = nc.info ?? {}
   if (compareVersions(version, FIRST_VERSION) < 0) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
@@ -84,7 +84,8 @@ export async function traceMessage(
     // and its first report would be lost.
     let hops = await send(true)
     if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send(false)
-    if (hops.length > 0) return hops.sort((a, b) => (a.hop < b.hop ? -1 : 1))
+    const [first, ...others] = hops.sort((a, b) => (a.hop < b.hop ? -1 : 1))
+    if (first) return [first, ...others]
   } finally {
     if (!nc.isClosed()) subscription.unsubscribe()
   }

@@ -336,7 +336,7 @@ test('unknownFields finds unknown fields at any depth', () => {
 })
 
 describe('configNeeds', () => {
-  const needs = (config: object, fields = STREAM_FIELDS, before?: object) =>
+  const needs = (config: object, fields: Fields = STREAM_FIELDS, before?: object) =>
     configNeeds(config as never, fields, before as never).map(
       ({what, version}) => `${what} ${version}`,
     )

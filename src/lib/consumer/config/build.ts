@@ -41,9 +41,10 @@ export function buildConsumer(
 ): ConsumerConfig {
   const config = {...base}
   for (const [field, {flag}] of Object.entries(CONSUMER_FIELDS)) {
+    if (flag === undefined) continue
     const value = options[flag as keyof ConsumerOptions]
     if (value !== undefined) {
-      config[field] = CONVERSIONS[flag!]?.(value as never, base, now) ?? value
+      config[field] = CONVERSIONS[flag]?.(value as never, base, now) ?? value
     }
   }
 

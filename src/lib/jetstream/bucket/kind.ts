@@ -116,7 +116,7 @@ export const removalFlags = (name: string) => ({
  *
  * @throws UsageError for a name together with --whole
  */
-export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): boolean {
+export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): name is undefined {
   if (name !== undefined && whole) {
     throw new UsageError(
       `--whole deletes the bucket, and ${quote(name)} names something in it`,

@@ -263,8 +263,9 @@ export function differences(
     )
 
     if (isObject(old) || isObject(fresh)) {
-      const [left, right] = [old, fresh].map((value) => (isObject(value) ? value : {}))
-      return differences(left!, right!, fieldsIn(field), `${prefix}${name}.`)
+      const left = isObject(old) ? old : {}
+      const right = isObject(fresh) ? fresh : {}
+      return differences(left, right, fieldsIn(field), `${prefix}${name}.`)
     }
 
     const effective = (value: unknown, config: Json) =>
@@ -291,7 +292,8 @@ export async function renderDifferences(list: Difference[], fields: Fields): Pro
 }
 
 export function findFieldKind([name, ...deeper]: string[], fields: Fields): FieldKind | undefined {
-  const field = fields[name!]
+  if (name === undefined) return undefined
+  const field = fields[name]
   return deeper.length > 0 ? findFieldKind(deeper, fieldsIn(field)) : field?.kind
 }
 

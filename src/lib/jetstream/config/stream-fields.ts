@@ -42,7 +42,7 @@ export const SOURCE_FIELDS: Fields = {
 }
 
 /** All fields that servers up to 2.15 have (ADR-31 and others), in the order of `stream info`. */
-export const STREAM_FIELDS: Fields = {
+export const STREAM_FIELDS = {
   name: {kind: 'name', required: true, about: 'Name of the stream: it cannot be changed'},
   description: {kind: 'text', flag: 'description', about: 'Description of the stream'},
   subjects: {
@@ -140,7 +140,7 @@ export const STREAM_FIELDS: Fields = {
     about: 'Publish each stored message again on another subject',
   },
   metadata: {kind: 'notes', flag: 'metadata', since: '2.10.0', about: 'Metadata: texts by name'},
-}
+} satisfies Fields
 
 /** The default configuration of a new stream, as the reference client sends it. */
 export function newStream(name: string): StreamConfig {

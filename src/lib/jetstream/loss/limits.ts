@@ -32,10 +32,11 @@ export async function estimateNewLimits(
   ]
   if (messages === 0) return mergeLosses(found, messages)
 
-  const hasTooMany = isExceeded(after.max_msgs, messages)
+  const {max_msgs: maxMessages = -1} = after
+  const hasTooMany = isExceeded(maxMessages, messages)
   const isTooLarge = isExceeded(after.max_bytes, state.bytes)
   if ((hasTooMany || isTooLarge) && (await discardsOld(api, after))) {
-    if (hasTooMany) found.push(exactly(minus(messages, after.max_msgs!)))
+    if (hasTooMany) found.push(exactly(minus(messages, maxMessages)))
     if (isTooLarge) found.push(atMost(messages, 'older messages'))
   }
 

@@ -115,15 +115,15 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    */
   async function findStored(): Promise<void> {
     for (const [stream, {before: after, highest: before}] of inFlight.sequences) {
-      const missing = [...inFlight].filter(
-        (message) => message.unknown && message.id && wasOvertaken(message),
+      const missing = [...inFlight].flatMap((message) =>
+        message.unknown && message.id && wasOvertaken(message) ? [{id: message.id, message}] : [],
       )
       if (missing.length === 0 || after === undefined) continue
 
-      const ids = new Set(missing.map(({id}) => id!))
+      const ids = new Set(missing.map(({id}) => id))
       const found = await findIds(api, stream, {after, before}, ids, isInTime)
-      for (const message of missing) {
-        const ack = found.get(message.id!)
+      for (const {id, message} of missing) {
+        const ack = found.get(id)
         if (ack && inFlight.has(message)) stored(message, ack)
       }
     }

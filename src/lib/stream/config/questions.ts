@@ -279,7 +279,9 @@ async function askFilters(title: string, ask: Ask): Promise<Partial<StreamSource
   }
 
   const [first] = transforms
+  if (!first) return {}
+
   // All servers support a single filter, but only newer ones several.
-  if (transforms.length === 1 && !first!.dest) return {filter_subject: first!.src}
-  return first ? {subject_transforms: transforms} : {}
+  if (transforms.length === 1 && !first.dest) return {filter_subject: first.src}
+  return {subject_transforms: transforms}
 }
