@@ -35,18 +35,25 @@ export default class Cheat extends NatsCommand {
       ...Object.values(children).flatMap(listIds),
     ]
 
-    const sheet = (topic: string) =>
-      listIds(commands.children[topic]!)
+    const sheet = (ids: string[]) =>
+      ids
         .map((id) => JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`)))
         .map((command) => `# ${command.summary}\n${examples(command).join('\n')}\n`)
         .join('\n')
 
-    const topics = Object.keys(commands.children).filter(
-      (name) => listIds(commands.children[name]!).length > 0,
+    const idsByTopic = new Map(
+      Object.entries(commands.children)
+        .map(([name, topic]) => [name, listIds(topic)] as const)
+        .filter(([, ids]) => ids.length > 0),
     )
+    const topics = [...idsByTopic.keys()]
 
     if (flags.save !== undefined) {
-      const files = topics.map((topic) => ({path: join(flags.save!, topic), text: sheet(topic)}))
+      const folder = flags.save
+      const files = [...idsByTopic].map(([topic, ids]) => ({
+        path: join(folder, topic),
+        text: sheet(ids),
+      }))
       const changed = files.filter(
         ({path, text}) => existsSync(path) && readIfExists(path) !== text,
       )
@@ -71,14 +78,15 @@ export default class Cheat extends NatsCommand {
     }
 
     const topic = commands.names[args.topic] ?? args.topic
-    if (!topics.includes(topic)) {
+    const ids = idsByTopic.get(topic)
+    if (!ids) {
       throw new NotFoundError(
         `no examples for ${quote(args.topic)}`,
         'list the topics: nats cheat --list',
       )
     }
 
-    const text = sheet(topic)
+    const text = sheet(ids)
     this.log(text.trimEnd())
     return {topic, text}
   }

@@ -163,5 +163,5 @@ function matching(candidates: Candidate[], word: string): Candidate[] {
 function limited(candidates: Candidate[]): Candidate[] {
   if (candidates.length <= MAX_CANDIDATES) return candidates
   const sorted = candidates.sort((a, b) => (a.value < b.value ? -1 : 1))
-  return [...sorted.slice(0, MAX_CANDIDATES - 1), sorted.at(-1)!]
+  return [...sorted.slice(0, MAX_CANDIDATES - 1), ...sorted.slice(-1)]
 }

@@ -168,7 +168,7 @@ function commandHelp(command: Command): Promise<Text> {
     ),
     listing('Flags', flagRows(command.flags)),
     section('Examples', examples(command)),
-    aliasLine(command.aliases.map((alias) => alias.split(':').at(-1)!)),
+    aliasLine(command.aliases.map((alias) => alias.slice(alias.lastIndexOf(':') + 1))),
     'Connection flags (--server, --context, --creds, …): nats help flags',
   )
 }

@@ -49,8 +49,8 @@ export default class ConsumerPause extends BulkCommand {
     if (given) endOfPause(given)
     const api = await this.jetstream()
 
-    if (await areConsumers(api, args.stream, words)) {
-      const stream = args.stream!
+    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+      const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
       const until = await this.chooseEnd(api, given)
       const steps = consumers.map(({name}) => this.pause(api, stream, name, until))

@@ -40,8 +40,8 @@ export default class ConsumerResume extends BulkCommand {
     refuseAll(words, flags)
     const api = await this.jetstream()
 
-    if (await areConsumers(api, args.stream, words)) {
-      const stream = args.stream!
+    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+      const {stream} = args
       const paused = (await selectConsumers(api, stream, words)).filter((info) => info.paused)
       if (paused.length === 0) throw new CliError(`none of these consumers of ${stream} is paused`)
       const steps = paused.map((info) => this.resume(api, stream, info))

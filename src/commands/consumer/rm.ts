@@ -43,8 +43,8 @@ export default class ConsumerRm extends BulkCommand {
 
     const api = await this.jetstream()
 
-    if (await areConsumers(api, args.stream, words)) {
-      const stream = args.stream!
+    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+      const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
       const forecasts = [
         forecastDeletedConsumers(stream, await infoForRemoval(api, stream), consumers.length),

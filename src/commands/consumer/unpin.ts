@@ -28,12 +28,12 @@ export default class ConsumerUnpin extends NatsCommand {
     }
 
     const pinned = (priority_groups ?? []).filter(({pinned_client_id}) => pinned_client_id)
-    if (pinned.length === 0) throw new CliError('no priority group has a pinned client')
+    const [first] = pinned
+    if (!first) throw new CliError('no priority group has a pinned client')
 
     const choices = pinned.map(({group}) => ({name: group, value: group}))
     const group =
-      args.group ??
-      (await askChoice('Select a Group', 'the argument GROUP', choices, choices[0]!.value))
+      args.group ?? (await askChoice('Select a Group', 'the argument GROUP', choices, first.group))
     const client = pinned.find((each) => each.group === group)?.pinned_client_id
     if (!client) throw new CliError(`priority group ${JSON.stringify(group)} has no pinned client`)
 

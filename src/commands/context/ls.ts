@@ -31,7 +31,7 @@ export default class ContextLs extends NatsCommand {
 
     for (const {error} of broken) this.warn(error.message)
     const described = contexts.map(
-      ({name, context}) => [name, context.description.replace(/\s+/g, ' ')] as const,
+      ({name, context}) => [name, context.description.replace(/\s+/g, ' '), context] as const,
     )
 
     if (flags.completion) {
@@ -45,8 +45,7 @@ export default class ContextLs extends NatsCommand {
     } else if (contexts.length === 0) {
       this.log('No known contexts')
     } else {
-      const rows = contexts.map(({context}, i) => {
-        const [name, description] = described[i]!
+      const rows = described.map(([name, description, context]) => {
         const marks = `${name === selected ? '*' : ''}${context.read_only ? READ_ONLY : ''}`
         return [name + marks, description, maskUrls(context.url)]
       })

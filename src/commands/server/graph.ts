@@ -3,7 +3,7 @@ import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, Flags} from '../../lib/flags/flags.ts'
 import {drawPlots, needTerminal} from '../../lib/output/live-screen.ts'
 import {conform} from '../../lib/system/conform.ts'
-import {byNameOrId, collectAnswers, onlyServer} from '../../lib/system/servers.ts'
+import {askOne, byNameOrId, onlyServer} from '../../lib/system/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {
@@ -39,16 +39,9 @@ export default class ServerGraph extends NatsCommand {
     const errors = growth()
 
     const sample = async (): Promise<{[caption: string]: number | undefined}> => {
-      const {answers} = await collectAnswers(servers, {
-        kind: 'STATSZ',
-        select: byNameOrId(server),
-        expect: 1,
-      })
+      const {data} = await askOne(servers, {kind: 'STATSZ', select: byNameOrId(server)})
 
-      const {cpu, mem, connections, sent, received, jetstream} = conform(
-        answers[0]!.data,
-        STATISTICS,
-      )
+      const {cpu, mem, connections, sent, received, jetstream} = conform(data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
 
       // -j sets --json, which a graph does not support.

@@ -25,9 +25,9 @@ export default class ServerInstall extends NatsCommand {
   async run() {
     const {flags} = await this.parse(ServerInstall)
     const version = flags.version?.replace(/^v/, '')
-    if (version !== undefined && !/^\d+\.\d+/.test(version)) {
+    if (flags.version !== undefined && !/^v?\d+\.\d+/.test(flags.version)) {
       throw new UsageError(
-        `--version: ${quote(flags.version!)} is not a version`,
+        `--version: ${quote(flags.version)} is not a version`,
         'give a version such as 2.10.27',
       )
     }

@@ -95,9 +95,10 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       }
 
       await writer.output.end()
-      if (page.length < size) break
+      const last = page.at(-1)
+      if (!last || page.length < size) break
       if (!(await askYes('Next Page?', '--raw', true))) return
-      from = {sequence: plus(page.at(-1)!.sequence, 1)}
+      from = {sequence: plus(last.sequence, 1)}
     }
 
     this.notice('Reached apparent end of data')

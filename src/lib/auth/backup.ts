@@ -34,15 +34,17 @@ export const isEncrypted = (bytes: Uint8Array, file: string): boolean =>
  * @param file its name in errors
  */
 export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): WholeOperator {
-  const read = decodeText(bytes, file)
-  const isSealed = isEncrypted(bytes, file)
-  if (isSealed && !key) {
-    throw new CliError(`${file} is encrypted`, {
-      hint: 'give the curve key it was encrypted for: --key FILE',
-    })
+  let text = decodeText(bytes, file)
+  if (isEncrypted(bytes, file)) {
+    if (!key) {
+      throw new CliError(`${file} is encrypted`, {
+        hint: 'give the curve key it was encrypted for: --key FILE',
+      })
+    }
+
+    text = decodeText(unseal(fromBase64(bytes), key, key), file)
   }
 
-  const text = isSealed ? decodeText(unseal(fromBase64(bytes), key!, key!), file) : read
   const keys: KeyPair[] = []
 
   /** Checks an operator, account or user, and collects its keys. */

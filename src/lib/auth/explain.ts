@@ -98,7 +98,7 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     return {text: renderAccountClaims(name, claims as Claims<AccountClaims>, about), result}
   }
 
-  const headline = `${nats.type[0]!.toUpperCase()}${nats.type.slice(1)} ${name} (${sub})`
+  const headline = `${nats.type.charAt(0).toUpperCase()}${nats.type.slice(1)} ${name} (${sub})`
   if (nats.type !== 'user') {
     const {operator_service_urls: urls, signing_keys: keys} = nats as OperatorClaims
     const rows: Row[] = [...about, ['Service URL(s)', urls], ['Signing Keys', keys]]

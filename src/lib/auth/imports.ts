@@ -82,7 +82,7 @@ export function completeImport(
   }
 
   if (token !== undefined) imported.token = checkActivation(token, imported, own)
-  else if (exported?.token_req) imported.token = activation(source!, imported, own)
+  else if (source && exported?.token_req) imported.token = activation(source, imported, own)
 
   checkCycle(account, imported)
   return imported

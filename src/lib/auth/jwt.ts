@@ -38,7 +38,10 @@ export function readJwt<T>(
   if (jwt.length > MAX_LENGTH) throw fail('the JWT is too large')
 
   const parts = jwt.split('.')
-  if (parts.length !== 3) throw fail(`the JWT is incomplete: it has ${parts.length} of 3 parts`)
+  const [, payload, encodedSignature] = parts
+  if (payload === undefined || encodedSignature === undefined || parts.length > 3) {
+    throw fail(`the JWT is incomplete: it has ${parts.length} of 3 parts`)
+  }
 
   const [head, claims] = parts
     .slice(0, 2)
@@ -72,8 +75,8 @@ export function readJwt<T>(
     throw fail('the JWT is signed with a wrong key')
   }
 
-  const signed = isVersion1(claims) ? parts[1]! : parts.slice(0, 2).join('.')
-  const signature = Buffer.from(parts[2]!, 'base64url')
+  const signed = isVersion1(claims) ? payload : parts.slice(0, 2).join('.')
+  const signature = Buffer.from(encodedSignature, 'base64url')
   if (
     signature.length !== SIGNATURE_BYTES ||
     !fromPublic(String(claims.iss)).verify(Buffer.from(signed), signature)

@@ -61,12 +61,14 @@ export async function parseMappings(text: string, file: string): Promise<Mapping
 export const isWeight = (text: string): boolean =>
   /^\d{1,3}$/.test(text) && Number(text) >= 1 && Number(text) <= 100
 
-/**
- * The targets of a source subject. Checks own properties only, because a subject can be named
- * `constructor`.
- */
+/** Checks own properties only, because a subject can be named `constructor`. */
+const findTargets = (mappings: Mappings, source: string): Mapping[] | undefined =>
+  Object.hasOwn(mappings, source) ? mappings[source] : undefined
+
+/** The targets of a source subject. */
 export function listTargets(mappings: Mappings = {}, source: string): Mapping[] {
-  if (Object.hasOwn(mappings, source)) return mappings[source]!
+  const targets = findTargets(mappings, source)
+  if (targets) return targets
   throw new NotFoundError(`mapping not found: ${quote(source)}`)
 }
 
@@ -77,7 +79,7 @@ const sumWeights = (targets: Mapping[]) =>
 
 /** Adds targets to the mapping of a subject. Refuses mappings that servers would reject. */
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
-  const all = [...(Object.hasOwn(mappings, source) ? mappings[source]! : []), ...added]
+  const all = [...(findTargets(mappings, source) ?? []), ...added]
   for (const {subject} of added) subjectMapping(source, subject)
   const twice = all.find(
     ({subject}, i) => all.findIndex((other) => other.subject === subject) !== i,

@@ -28,7 +28,7 @@ const LETTERS: Record<string, KeyKind> = {
 export function kindOfKey(key: string): KeyKind | undefined {
   try {
     fromPublic(key)
-    return LETTERS[key[0]!]
+    return LETTERS[key.charAt(0)]
   } catch {
     return undefined
   }
@@ -45,15 +45,15 @@ const SEED_BYTES = 32
  */
 export function extractKey(text: string, where: string): KeyPair {
   const [seed] = SEED.exec(text) ?? []
-  const [key] = seed ? [] : (PUBLIC.exec(text) ?? [])
-  if (!seed && !key) {
+  const key = seed ?? PUBLIC.exec(text)?.[0]
+  if (!key) {
     throw new CliError(`${where} has no nkey`, {
       hint: 'a seed begins with S, a public key with the letter of its type',
     })
   }
 
   try {
-    return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key!)
+    return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key)
   } catch {
     throw new CliError(`${where} has a damaged nkey: a letter is wrong`)
   }

@@ -70,7 +70,8 @@ export function findOne<T>(
 ): T {
   const matches = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
   const found = wanted === undefined ? items : (matches.find(({length}) => length > 0) ?? [])
-  if (found.length === 1) return found[0]!
+  const [first] = found
+  if (first !== undefined && found.length === 1) return first
 
   const known = (found.length > 0 ? found : items).map(label).join(', ')
   if (found.length > 1) throw new UsageError(`several ${noun}s exist`, `give one of them: ${known}`)
@@ -112,9 +113,11 @@ export async function chooseOperator(name?: string): Promise<Operator> {
   if (wanted !== undefined && (name !== undefined || all.length > 0)) {
     return find(all, wanted, 'operator', hint)
   }
-  if (all.length === 0) throw new NotFoundError('no operator exists', hint)
+
+  const [first] = all
+  if (!first) throw new NotFoundError('no operator exists', hint)
   return all.length === 1
-    ? all[0]!
+    ? first
     : pick(all, 'operator', 'give --operator, or select one: nats auth operator select')
 }
 
@@ -133,9 +136,9 @@ export async function chooseAccount(
   const all = listAccounts(operator)
   const hint = 'create one: nats auth account add NAME'
   if (name !== undefined) return find(all, name, 'account', hint)
-  const own = all.filter((account) => !isSystem(account))
+  const [own, other] = all.filter((account) => !isSystem(account))
   if (all.length === 0) throw new NotFoundError(`operator ${operator.name} has no account`, hint)
-  return own.length === 1 ? own[0]! : pick(all, 'account')
+  return own && !other ? own : pick(all, 'account')
 }
 
 /** Returns the user that `userArgs` name, or else the only one, or the one that the user picks. */
@@ -147,8 +150,10 @@ export async function chooseUser(
   const all = listUsers(account)
   const hint = `create one: nats auth user add NAME ${account.name}`
   if (args.name !== undefined) return find(all, args.name, 'user', hint)
-  if (all.length === 0) throw new NotFoundError(`account ${account.name} has no user`, hint)
-  return all.length === 1 ? all[0]! : pick(all, 'user')
+
+  const [first] = all
+  if (!first) throw new NotFoundError(`account ${account.name} has no user`, hint)
+  return all.length === 1 ? first : pick(all, 'user')
 }
 
 /** A signing key of an account. Only roles have a template. */

@@ -35,7 +35,7 @@ export const accountFile = ({name: operator}: Operator, name: string) =>
 export const userFile = ({name: account, operator}: Account, name: string) =>
   join(accountFolder(operator.name, account), 'users', `${name}.jwt`)
 export const keyFile = (publicKey: string): string =>
-  join(keysFolder(), 'keys', publicKey[0]!, publicKey.slice(1, 3), `${publicKey}.nk`)
+  join(keysFolder(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
 export const credsFile = (operator: string, account: string, user: string): string =>
   join(keysFolder(), 'creds', operator, account, `${user}.creds`)
 

@@ -51,12 +51,13 @@ export const userFlags = {
 export type UserFlags = Given<typeof userFlags>
 
 function parseHours(text: string): {start: string; end: string} {
-  const time = '([01]\\d|2[0-3]):[0-5]\\d(:[0-5]\\d)?'
-  if (!new RegExp(`^${time}-${time}$`).test(text)) {
+  const time = '((?:[01]\\d|2[0-3]):[0-5]\\d(?::[0-5]\\d)?)'
+  const [, start, end] = new RegExp(`^${time}-${time}$`).exec(text) ?? []
+  if (!start || !end) {
     throw new UsageError(`--hours: ${quote(text)} is not a time range`, 'use the form 08:00-17:30')
   }
-  const [start, end] = text.split('-').map((at) => (at.length === 5 ? `${at}:00` : at))
-  return {start: start!, end: end!}
+  const withSeconds = (at: string) => (at.length === 5 ? `${at}:00` : at)
+  return {start: withSeconds(start), end: withSeconds(end)}
 }
 
 export const NO_LIMITS: UserLimits = {subs: -1, data: -1, payload: -1}

@@ -96,10 +96,9 @@ function addFromSettings(
     login.sent.push(`token (${describeSource(token, 'token')}${why})`)
   }
 
-  if (server.user !== undefined) {
-    login.unused.push(
-      `the user in the URL: ${describeSource((user ?? token)!, 'user')} takes precedence`,
-    )
+  const preferred = user ?? token
+  if (preferred && server.user !== undefined) {
+    login.unused.push(`the user in the URL: ${describeSource(preferred, 'user')} takes precedence`)
   }
 
   if (password && !user) {

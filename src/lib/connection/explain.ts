@@ -88,8 +88,8 @@ export const showLogins = (settings: Settings): ShownLogin[] =>
 
 export function settingsSections(settings: Settings, logins: ShownLogin[]): Section[] {
   const rows = showSettings(settings).flatMap(({setting, value, source}): Row[] => {
-    if (value === null) return []
-    const from = source!.from === 'default' ? 'default' : describeSource({source: source!}, setting)
+    if (value === null || source === null) return []
+    const from = source.from === 'default' ? 'default' : describeSource({source}, setting)
     return [[LABELS[setting], `${value} (${from})`]]
   })
 

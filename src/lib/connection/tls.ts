@@ -62,20 +62,20 @@ async function check(
     )
   }
 
-  if (given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca}))) {
-    fail(tlsca!, 'tlsca', 'contains no certificate')
+  if (tlsca && given.ca && !(given.ca.includes('-----BEGIN') && isValid({ca: given.ca}))) {
+    fail(tlsca, 'tlsca', 'contains no certificate')
   }
 
-  if (given.cert && !isValid({cert: given.cert})) {
-    fail(tlscert!, 'tlscert', 'contains no certificate')
+  if (tlscert && given.cert && !isValid({cert: given.cert})) {
+    fail(tlscert, 'tlscert', 'contains no certificate')
   }
 
-  if (given.key && !isValid({key: given.key})) {
-    fail(tlskey!, 'tlskey', 'contains no private key without a passphrase')
+  if (tlskey && given.key && !isValid({key: given.key})) {
+    fail(tlskey, 'tlskey', 'contains no private key without a passphrase')
   }
 
-  if (given.cert && !isValid({cert: given.cert, key: given.key})) {
-    fail(tlskey!, 'tlskey', 'is not the key of the certificate')
+  if (tlskey && given.cert && !isValid({cert: given.cert, key: given.key})) {
+    fail(tlskey, 'tlskey', 'is not the key of the certificate')
   }
 }
 

@@ -80,8 +80,11 @@ type Selection = {account?: string; about?: string; severity?: EventSeverity; fi
 function isWanted(event: Event, {account, about, severity, filter}: Selection): boolean {
   if (filter && !filter.test(event.text)) return false
   if (about !== undefined && !isAbout(event, about)) return false
-  const accounts = account === undefined ? [] : accountsIn(event)
-  if (accounts.length > 0 && !accounts.includes(account!)) return false
+  if (account !== undefined) {
+    const accounts = accountsIn(event)
+    if (accounts.length > 0 && !accounts.includes(account)) return false
+  }
+
   const own = severity && event.description?.severity
   return !own || SEVERITIES.indexOf(own) >= SEVERITIES.indexOf(severity)
 }

@@ -90,9 +90,10 @@ export function parseExpression(source: string): Tree {
     let left = unary()
     for (;;) {
       const token = peek()
-      const negated =
-        token.kind === 'name' && token.text === 'not' && STRENGTH.has(tokens[position + 1]!.text)
-      const operator = negated ? tokens[position + 1]!.text : token.text
+      const afterNot =
+        token.kind === 'name' && token.text === 'not' ? tokens[position + 1] : undefined
+      const negated = afterNot !== undefined && STRENGTH.has(afterNot.text)
+      const operator = negated ? afterNot.text : token.text
       const strength =
         token.kind === 'operator' || token.kind === 'name' ? STRENGTH.get(operator) : undefined
       if (strength === undefined || strength < least) return left

@@ -60,7 +60,8 @@ export async function diffBuckets(
 
   const index = new KeyIndex()
   const revisions: Integer[] = []
-  const digests: [number[], number[]] = [[], []]
+  const highDigests: number[] = []
+  const lowDigests: number[] = []
 
   const hashValue = (value: Buffer): [number, number] => {
     const digest = hash('sha256', value, 'buffer')
@@ -70,7 +71,9 @@ export async function diffBuckets(
   await read(first, false, (key, revision, value) => {
     if (index.add(key) < 0) return
     revisions.push(revision)
-    for (const [i, part] of hashValue(value).entries()) digests[i]!.push(part)
+    const [high, low] = hashValue(value)
+    highDigests.push(high)
+    lowDigests.push(low)
   })
 
   const isFound = new Uint8Array(index.size)
@@ -78,7 +81,8 @@ export async function diffBuckets(
     const number = index.find(key)
     if (number < 0) return differs('only_second', key, null, revision)
     isFound[number] = 1
-    if (hashValue(value).every((part, i) => part === digests[i]![number])) counts.equal++
+    const [high, low] = hashValue(value)
+    if (high === highDigests[number] && low === lowDigests[number]) counts.equal++
     else differs('value', key, revisions[number]!, revision)
   })
   if (isFound.every(Boolean)) return counts

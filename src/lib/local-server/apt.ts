@@ -151,10 +151,10 @@ export function parseLines(text: string): AptSource[] {
   const sources: AptSource[] = []
   for (const line of text.split('\n')) {
     const match = /^\s*deb\s+(?:\[([^\]]*)\]\s*)?([^#\s]\S*)\s+([^#\s]\S*)([^#]*)/.exec(line)
-    if (!match) continue
-    const [, options = '', uri, suite, components] = match
+    const [, options = '', uri, suite, components] = match ?? []
+    if (!uri || !suite || components === undefined) continue
     const signedBy = /(?:^|\s)signed-by=(\S+)/i.exec(options)?.[1]
-    sources.push({uris: [uri!], suites: [suite!], components: words(components!), signedBy})
+    sources.push({uris: [uri], suites: [suite], components: words(components), signedBy})
   }
   return sources
 }

@@ -30,9 +30,9 @@ export type Installed = {path: string; version: string; source: 'release' | 'pac
  */
 export async function installServer(options: InstallOptions): Promise<Installed> {
   const {version, suite, onStep} = options
-  const present = version && !suite ? await findCached(version) : undefined
-  if (present) {
-    return {path: present, version: (await serverVersion(present)) ?? version!, source: 'cache'}
+  if (version && !suite) {
+    const path = await findCached(version)
+    if (path) return {path, version: (await serverVersion(path)) ?? version, source: 'cache'}
   }
 
   const cache = cacheFolder()
@@ -187,7 +187,7 @@ async function fetchRelease(
 export function parseChecksums(listing: string): Map<string, string> {
   const sums = new Map<string, string>()
   for (const [, digest, name] of listing.matchAll(/^([0-9a-f]{64}) [ *](.+?)\r?$/gim)) {
-    sums.set(name!, digest!.toLowerCase())
+    if (name && digest) sums.set(name, digest.toLowerCase())
   }
   return sums
 }

@@ -33,9 +33,9 @@ export function loadSchema(type: string): Schema {
   const $defs: {[name: string]: Schema} = {}
   const include = (text: string) => {
     for (const [, name] of text.matchAll(/"#\/\$defs\/([^"]+)"/g)) {
-      if (Object.hasOwn($defs, name!)) continue
-      $defs[name!] = SCHEMAS[name!]!
-      include(JSON.stringify(SCHEMAS[name!]))
+      if (!name || Object.hasOwn($defs, name)) continue
+      $defs[name] = SCHEMAS[name]!
+      include(JSON.stringify(SCHEMAS[name]))
     }
   }
 

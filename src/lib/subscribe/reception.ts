@@ -130,8 +130,9 @@ export class Reception implements Listener {
     })
 
     if (replies) {
-      subscriptions.push(tapSubscription(nc, replies, this))
-      this.repliesId = subscriptions.at(-1)!.getID()
+      const subscription = tapSubscription(nc, replies, this)
+      subscriptions.push(subscription)
+      this.repliesId = subscription.getID()
     }
 
     return subscriptions

@@ -181,11 +181,12 @@ class Broadcast {
 
   private askNext(): void {
     const {options = {}, kind} = this.question
-    while (
-      this.asked < this.queue.length &&
-      this.asked - this.done.size - this.faults.length < MAX_CONCURRENT
-    ) {
-      const {id} = this.queue[this.asked++]!
+    while (this.asked - this.done.size - this.faults.length < MAX_CONCURRENT) {
+      const next = this.queue[this.asked]
+      if (!next) return
+
+      this.asked++
+      const {id} = next
       this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, 0, id)
     }
   }

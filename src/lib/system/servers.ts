@@ -87,6 +87,18 @@ export async function collectAnswers(
   return {...(await servers.ask(question, (answer) => answers.push(answer))), answers}
 }
 
+/**
+ * The answer of one server.
+ *
+ * @throws as `Servers.ask`
+ */
+export async function askOne(servers: Servers, question: Question): Promise<Answer> {
+  const {answers} = await collectAnswers(servers, {...question, expect: 1})
+  const [answer] = answers
+  if (!answer) throw new Error(`${question.kind} ended without an answer or an error`)
+  return answer
+}
+
 /** `N3: it did not answer; 2 unknown servers did not respond` */
 export function describeFaults(faults: Fault[]): string {
   const known = faults.filter(
@@ -153,7 +165,8 @@ export function noSuchServer(select: ServerSelection, names: string[], silent = 
 export async function onlyServer(servers: Servers): Promise<string> {
   const {answers, active} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
-  if (names.length === 1 && active <= 1) return names[0]!
+  const [only] = names
+  if (only !== undefined && names.length === 1 && active <= 1) return only
   throw new UsageError('no server given, and there are several', `name one of ${names.join(', ')}`)
 }
 
@@ -241,7 +254,9 @@ export async function accountId(servers: Servers, name: string): Promise<string>
       }
     }
   })
-  if (found.size === 0) {
+
+  const [id] = found
+  if (id === undefined) {
     throw new NotFoundError(
       `account ${name} does not exist`,
       'only accounts in use can be found by name; give the public key of the account',
@@ -254,7 +269,7 @@ export async function accountId(servers: Servers, name: string): Promise<string>
     )
   }
 
-  return [...found][0]!
+  return id
 }
 
 function nothing(error: unknown): {answers: Answer[]} {
@@ -272,10 +287,10 @@ export async function withAccountId(
   question: Question,
   known: Map<string, string>,
 ) {
-  const options = question.options as {[name: string]: unknown} | undefined
-  const option = OPTIONS.find((name) => options?.[name])
+  const options: {[name: string]: unknown} = {...question.options}
+  const option = OPTIONS.find((name) => options[name])
   if (!option) return question
-  const name = String(options![option])
+  const name = String(options[option])
   const id = known.get(name) ?? (await accountId(servers, name))
   known.set(name, id)
   return {...question, options: {...options, [option]: id}}

@@ -3,7 +3,7 @@ import {removeUser} from '../../../lib/auth/change-user.ts'
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {kindOfKey} from '../../../lib/auth/nkeys.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
-import {listUsers} from '../../../lib/auth/store.ts'
+import {listUsers, type User} from '../../../lib/auth/store.ts'
 import {confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserRm extends AccountCommand {
@@ -22,11 +22,12 @@ export default class AuthUserRm extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserRm)
-    const isKey = flags.revoke && args.name !== undefined && kindOfKey(args.name) === 'user'
-    const isUnknown = isKey && !listUsers(account).some(({claims}) => claims.sub === args.name)
-    const user = isUnknown ? undefined : await chooseUser(args, flags.operator)
-    const name = user?.name ?? args.name!
-    const key = user?.claims.sub ?? args.name!
+    const given = args.name
+    const isKey = flags.revoke && given !== undefined && kindOfKey(given) === 'user'
+    const isUnknown = isKey && !listUsers(account).some(({claims}) => claims.sub === given)
+    const {user, name, key} = isUnknown
+      ? {user: undefined, name: given, key: given}
+      : identify(await chooseUser(args, flags.operator))
 
     const result = {
       name,
@@ -62,3 +63,5 @@ export default class AuthUserRm extends AccountCommand {
     return result
   }
 }
+
+const identify = (user: User) => ({user, name: user.name, key: user.claims.sub})

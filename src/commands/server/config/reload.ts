@@ -6,8 +6,8 @@ import {renderRecord} from '../../../lib/output/record.ts'
 import {conform, pick, texts} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
 import {
+  askOne,
   byNameOrId,
-  collectAnswers,
   type ServerSelection,
   type Servers,
 } from '../../../lib/system/servers.ts'
@@ -44,8 +44,7 @@ export default class ServerConfigReload extends NatsCommand {
 type Configuration = Awaited<ReturnType<typeof readConfiguration>>
 
 async function readConfiguration(servers: Servers, select: ServerSelection) {
-  const {answers} = await collectAnswers(servers, {kind: 'VARZ', select, expect: 1})
-  const {server, data} = answers[0]!
+  const {server, data} = await askOne(servers, {kind: 'VARZ', select})
   const {jetstream} = conform(data, {jetstream: {config: {store_dir: ''}}})
   return {
     server: server.name,

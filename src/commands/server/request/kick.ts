@@ -5,7 +5,7 @@ import {Args, examples, sequenceArg} from '../../../lib/flags/flags.ts'
 import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
 import {conform} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
-import {byNameOrId, collectAnswers, isSelected, noSuchServer} from '../../../lib/system/servers.ts'
+import {askOne, byNameOrId, isSelected, noSuchServer} from '../../../lib/system/servers.ts'
 
 const {archive: _, ...flags} = requestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}
@@ -30,15 +30,14 @@ export default class ServerRequestKick extends NatsCommand {
     const servers = await this.servers()
 
     // Unlike CONNZ, this fails outside the system account.
-    const {answers: found} = await collectAnswers(servers, {kind: 'STATSZ', select, expect: 1})
-    const {server} = found[0]!
+    const {server} = await askOne(servers, {kind: 'STATSZ', select})
     if (!isSelected(server, toServerSelection(flags))) {
       throw noSuchServer({...toServerSelection(flags), ...select}, [server.name])
     }
 
-    const question = {kind: 'CONNZ', options: {auth: true, cid}, select, expect: 1} as const
-    const {answers} = await collectAnswers(servers, question)
-    const [client] = conform(answers[0]!.data, {connections: [CLIENT]}).connections
+    const question = {kind: 'CONNZ', options: {auth: true, cid}, select} as const
+    const {data} = await askOne(servers, question)
+    const [client] = conform(data, {connections: [CLIENT]}).connections
     if (!client) throw new NotFoundError(`server ${server.name} has no client ${cid}`)
 
     const {timeout} = await this.settings()

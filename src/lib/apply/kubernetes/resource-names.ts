@@ -11,12 +11,14 @@ const HASH_LENGTH = 8
  * @param prefix a valid prefix for each name
  */
 export function resourceNames(names: string[], prefix = ''): Map<string, string> {
-  const plain = names.map((name) => prefix + name.toLowerCase().replace(/[^a-z0-9]/g, '-'))
+  const plain = names.map((name) => ({
+    name,
+    text: prefix + name.toLowerCase().replace(/[^a-z0-9]/g, '-'),
+  }))
   const counts = new Map<string, number>()
-  for (const text of plain) counts.set(text, (counts.get(text) ?? 0) + 1)
+  for (const {text} of plain) counts.set(text, (counts.get(text) ?? 0) + 1)
   return new Map(
-    names.map((name, i) => {
-      const text = plain[i]!
+    plain.map(({name, text}) => {
       const isUsable = text.length <= MAX_LENGTH && counts.get(text) === 1 && VALID.test(text)
       return [name, isUsable ? text : withHash(text, prefix + name)]
     }),

@@ -105,7 +105,7 @@ function describeBucket(config: StreamConfig, names: Names): Described | undefin
 
   // The controller derives the other fields of an origin from its name.
   const origins = (sources ?? []).map((source) => ({name: shortOrigin(source, bucket, true)}))
-  if (spec.mirror) spec.mirror = {name: shortOrigin(mirror!, bucket)}
+  if (mirror && spec.mirror) spec.mirror = {name: shortOrigin(mirror, bucket)}
   if (spec.sources) spec.sources = origins
   const isPlain = [spec.mirror as Json | undefined, ...origins].every(
     (origin) => !isObject(origin?.name),

@@ -53,7 +53,9 @@ export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
 
   const entries = document.entries(root, 'the file')
   if (isResource(entries)) return readResource(source, entries)
-  if (entries.has('config')) return readInfo(source, entries)
+
+  const config = entries.get('config')
+  if (config) return readInfo(source, config, entries.get('stream_name'))
 
   const keys = Object.keys(SECTIONS)
   if (!keys.some((key) => entries.has(key))) {
@@ -117,7 +119,8 @@ function readItems({document}: FileReading, list: YamlEntry): YamlValue[] {
 
 /** Adds an error if a file is for another context. */
 function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
-  const wanted = entry && readText(source, entry, 'context')
+  if (!entry) return
+  const wanted = readText(source, entry, 'context')
   if (wanted === undefined || wanted === source.context) return
 
   const used =
@@ -126,15 +129,13 @@ function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
       : `${quote(source.context)} is in use`
   const fix = `pass --context ${wanted || 'NAME'}, and neither --server nor NATS_URL`
   source.document.fault(
-    entry!.at,
+    entry.at,
     `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,
   )
 }
 
 /** Reads the output of `stream info --json` or `consumer info --json`. */
-function readInfo(source: FileReading, entries: Map<string, YamlEntry>): Resolved[] {
-  const config = entries.get('config')!
-  const stream = entries.get('stream_name')
+function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): Resolved[] {
   if (stream) {
     return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
   }

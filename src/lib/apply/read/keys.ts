@@ -74,16 +74,17 @@ function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   }
 
   const [reference, ...others] = document.entries(entry, name).values()
-  const text =
-    reference && !document.isNull(reference) ? readText(source, reference, name) : undefined
+  if (!reference || document.isNull(reference)) return fault(FORMS)
+
+  const text = readText(source, reference, name)
   if (!text || others.length > 0) return fault(FORMS)
 
-  if (reference!.key === 'env') {
+  if (reference.key === 'env') {
     const value = env[text]
     return value ? Buffer.from(value) : fault(`the variable ${text} is not set, or empty`)
   }
 
-  if (reference!.key !== 'file') return fault(FORMS)
+  if (reference.key !== 'file') return fault(FORMS)
   try {
     return source.readBytes(text)
   } catch (error) {
