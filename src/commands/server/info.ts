@@ -1,7 +1,7 @@
 import type {Varz} from '../../api-types/monitoring.ts'
 import {UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
-import {getServerInfo} from '../../lib/connection/server-info.ts'
+import {getServerInfo} from '../../lib/connection/servers.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'
 import {renderServerInfo} from '../../lib/server/info.ts'
 import type {Answer} from '../../lib/system/answer.ts'

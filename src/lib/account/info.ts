@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {greatest, type Integer} from '../base/integers.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import {type AccountInfo, listTiers, type Usage} from '../jetstream/requirements.ts'
 import {isNearLimit} from '../jetstream/stream-health.ts'
 import {bytes, duration, goDuration, number} from '../output/human.ts'

@@ -1,4 +1,5 @@
 import {isIPv6} from 'node:net'
+import type {NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
 import {MASK, maskUrls} from '../base/secrets.ts'
 import {quote} from '../base/text.ts'
@@ -100,4 +101,10 @@ export function formatMaskedUrl(server: Server): string {
   if (server.user === undefined) return formatUrl(server)
   const login = server.password === undefined ? MASK : `${encodeURIComponent(server.user)}:${MASK}`
   return formatUrl(server).replace('://', `://${login}@`)
+}
+
+/** The INFO message of the connected server. nats.js drops it when the connection is closed. */
+export function getServerInfo({info}: NatsConnection): ServerInfo {
+  if (!info) throw new Error('the connection is closed')
+  return info
 }

@@ -2,7 +2,7 @@ import {CliError, ExitCode, isDenied} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import {compareVersions} from '../base/versions.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import type {JetStreamApi, Json} from './api.ts'
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */

@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '../base/errors.ts'
 import {type Integer, plus} from '../base/integers.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import {ApiError, isWrongSequence} from '../jetstream/api.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '../jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '../jetstream/bucket/kind.ts'

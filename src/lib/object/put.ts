@@ -1,6 +1,6 @@
 import {nuid as nuids} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, UsageError} from '../base/errors.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import {ELECTION_MS, type JetStreamApi} from '../jetstream/api.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'

@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {CliError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'

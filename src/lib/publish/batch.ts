@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError} from '../base/errors.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {type PubAck, UnknownOutcomeError} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'

@@ -1,7 +1,7 @@
 import type {CliError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {delay} from '../base/timer.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import {ApiError, type JetStreamApi} from '../jetstream/api.ts'
 import type {PubAck} from '../jetstream/publish/outcome.ts'
 import {StreamPublisher} from '../jetstream/publish/stream-publisher.ts'

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
 import {delay} from '../base/timer.ts'
-import {getServerInfo} from '../connection/server-info.ts'
+import {getServerInfo} from '../connection/servers.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '../message/encoding.ts'
 import {
   encodeHeaders,

@@ -1,5 +1,5 @@
 import {type Integer, readInteger} from '../../base/integers.ts'
-import {getServerInfo} from '../../connection/server-info.ts'
+import {getServerInfo} from '../../connection/servers.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {Bucket} from '../../jetstream/bucket/keys.ts'
 import {NO_LOSS} from '../../jetstream/loss/loss.ts'

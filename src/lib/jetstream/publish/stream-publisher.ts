@@ -1,7 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {isRefusal} from '../../connection/flush.ts'
-import {getServerInfo} from '../../connection/server-info.ts'
+import {getServerInfo} from '../../connection/servers.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '../../message/outgoing.ts'
 import {goDuration} from '../../output/human.ts'
