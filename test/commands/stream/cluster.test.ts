@@ -1,7 +1,7 @@
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test, vi} from 'vitest'
 import {JetStreamApi} from '../../../src/lib/jetstream/api.ts'
-import {countLeaders} from '../../../src/lib/jetstream/balance.ts'
+import {countLeaders} from '../../../src/lib/jetstream/leaders.ts'
 import {stepDown} from '../../../src/lib/jetstream/step-down.ts'
 import {streamGroup, streamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'

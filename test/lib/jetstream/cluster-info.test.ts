@@ -1,12 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {
-  type BalanceMember,
-  countLeaders,
-  describePlan,
-  planBalance,
-  renderLeaders,
-} from '../../../src/lib/jetstream/balance.ts'
+import {type BalanceMember, describePlan, planBalance} from '../../../src/lib/jetstream/balance.ts'
 import {peerNames} from '../../../src/lib/jetstream/cluster-info.ts'
+import {countLeaders, renderLeaders} from '../../../src/lib/jetstream/leaders.ts'
 
 test.each([
   [
