@@ -9,7 +9,7 @@ import {getSeed, newKey} from '../src/lib/auth/nkeys.ts'
 import {KINDS} from '../src/lib/events/event.ts'
 import {createResult} from './support/fixtures/bench-results.ts'
 import {atEnd, temporaryFolder} from './support/lifetime.ts'
-import {commands} from './support/program/build.ts'
+import {type Command, commands} from './support/program/build.ts'
 import {nats} from './support/run/cli.ts'
 import {type Client, connectTo} from './support/servers/client.ts'
 import {startServer} from './support/servers/server.ts'
@@ -503,10 +503,10 @@ function evilHome(): string {
 }
 
 type Keys = [wanted: RegExp, pressed: string][]
-type Case = {keys?: Keys; env?: Record<string, string>}
+type Case = {keys?: Keys; env?: Record<string, string>; timeout?: number}
 
 /** Runs a command in a terminal, answers its prompts and returns everything it printed. */
-async function shown(args: string[], {keys = [], env = {}}: Case): Promise<string> {
+async function shown(args: string[], {keys = [], env = {}, timeout}: Case): Promise<string> {
   const home = evilHome()
   const options = {
     env: {
@@ -518,6 +518,7 @@ async function shown(args: string[], {keys = [], env = {}}: Case): Promise<strin
     home,
     cwd: home,
     cols: 200,
+    timeout,
   }
   if (keys.length === 0) return (await nats.shownInTerminal(args, options)).stdout
 
@@ -549,7 +550,7 @@ const INTERRUPT = '\u0003'
 const planOf = (job: object) =>
   JSON.stringify({name: EVIL, stages: [{name: EVIL, jobs: [{name: EVIL, ...job}]}]})
 
-/** Arguments for each command. */
+/** Arguments for the commands that need others than those of `createDefaultCases`. */
 const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   apply: [[['-f', 'manifest.json'], {keys: [[/Apply/, 'n\r']]}], [['-f', SLY]]],
   diff: [[['-f', 'manifest.json']], [['-f', 'stream.json']]],
@@ -595,7 +596,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['--username', SLY, '--json']],
   ],
   'account:report:statistics': [[[]]],
-  'account:restore': [[[SLY]]],
   'account:tls': [[['--server', `tls://${SLY}`]]],
   'auth:account:add': [
     [[`X${SLY}`, '--defaults']],
@@ -639,7 +639,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'auth:account:mappings:ls': [[[]]],
   'auth:account:mappings:rm': [[[ACCOUNT, EVIL]], [[ACCOUNT, SLY]]],
   'auth:account:push': [[['--show']]],
-  'auth:account:query': [[[SLY]]],
   'auth:check': [[[]], [[SLY]]],
   'auth:explain': [
     [[`${STORE}/accounts/${ACCOUNT}/users/${USER}.jwt`]],
@@ -649,7 +648,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'auth:init': [[[SLY]], [['N', '--account', SLY]], [['N', '--url', EVIL]]],
   'auth:nkey:gen': [[[SLY]], [['user', '--entropy', SLY]]],
   'auth:nkey:seal': [[[SLY, SLY, SLY]]],
-  'auth:nkey:show': [[[SLY]]],
   'auth:nkey:sign': [[[SLY, SLY]]],
   'auth:nkey:unseal': [[[SLY, SLY, SLY]]],
   'auth:nkey:verify': [[[SLY, SLY, SLY]]],
@@ -658,8 +656,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'auth:operator:edit': [[[OPERATOR, '--tags', `new${EVIL}`]], [[SLY]]],
   'auth:operator:import': [[[`${STORE}/${OPERATOR}.jwt`]], [[SLY]]],
   'auth:operator:info': [[[]], [[SLY]]],
-  'auth:operator:keys:add': [[[SLY]]],
-  'auth:operator:keys:list': [[[SLY]]],
   'auth:operator:keys:rm': [[[OPERATOR, SLY]]],
   'auth:operator:list': [[[]], [['--names']]],
   'auth:operator:restore': [[['N', SLY]]],
@@ -777,10 +773,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'context:explain': [[['evil']], [['plain', '-s', 'LIAR', '--connect']]],
   'context:info': [[['evil']], [['evil', '--json']], [['broken']]],
   'context:ls': [[[]], [['--completion']], [['--json']]],
-  'context:previous': [[[SLY]]],
-  'context:rm': [[[SLY]]],
-  'context:select': [[[SLY]]],
-  'context:unselect': [[[SLY]]],
   'context:validate': [[['evil', '--connect']]],
   'counter:decrement': [[[`count.${SLY}`, SLY]], [['count.a', '1', ...FAULT]]],
   'counter:get': [[[`none.${SLY}`]], [[`count.none${SLY}`]]],
@@ -884,7 +876,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'kv:watch': [[['EVIL'], {keys: [[/pwned/, INTERRUPT]]}]],
   'plugins:ls': [[[]], [['--json']]],
   'plugins:register': [[[SLY, 'sh']], [['hello', SLY]]],
-  'plugins:rm': [[[SLY]]],
   'plugins:run': [[[SLY]], [['evil', SLY]]],
   publish: [[[`p.${SLY}`, EVIL]], [['p', 'b', `--${SLY}`]], [['p', 'b', '-s', 'LIAR']]],
   reply: [
@@ -898,7 +889,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[`none.${SLY}`, '']],
   ],
   rtt: [[['-s', `nats://${SLY}:1`]], [['-s', 'LIAR']]],
-  'schema:info': [[[SLY]]],
   'schema:request': [
     [['$SYS.REQ.SERVER.PING.VARZ', '', '--schema', 'varz', '--show']],
     [['$SYS.REQ.SERVER.PING.VARZ', '', '--schema', 'varz', '--json']],
@@ -1000,7 +990,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'service:list': [[['any']], [['any', '--json']]],
   'service:ping': [[['any']], [['any', '--json']]],
   'service:request': [[['any', SLY, EVIL]], [['any', `no${SLY}`, '']]],
-  'service:serve': [[[SLY]]],
   'service:stats': [[['any']], [['any', '--json']]],
   'stream:add': [
     [['NEW', '--config', 'stream.json']],
@@ -1043,7 +1032,6 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'stream:ls': [[[]], [['--names']], [['--json']], [[...LIAR]], [['--subject', `s.${SLY}`]]],
   'stream:purge': [[[STREAM], {keys: [[/Really|Purge/, 'n\r']]}]],
   'stream:report': [[[]], [['--leaders', ...LIAR]], [['--json', ...LIAR]]],
-  'stream:restore': [[[SLY]]],
   'stream:rm': [[[STREAM], {keys: [[/Really/, 'n\r']]}], [['S*', '--dry-run']]],
   'stream:rmm': [[[STREAM, '1'], {keys: [[/Really/, 'n\r']]}]],
   'stream:seal': [[[STREAM], {keys: [[/Really/, 'n\r']]}]],
@@ -1077,19 +1065,9 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   ],
 }
 
-test('this file covers every command', () => {
+test('COMMANDS has only commands that exist', () => {
   const ids = commands.map(({id}) => id)
-  const missing = ids
-    .filter((id) => !(id in COMMANDS))
-    .map(
-      (id) =>
-        `Add '${id}': [[[SLY]]] to COMMANDS in test/hostile.test.ts, with arguments that make ` +
-        'the command print SLY or EVIL, for example in an error about an invalid name',
-    )
-  const removed = Object.keys(COMMANDS)
-    .filter((id) => !ids.includes(id))
-    .map((id) => `Remove '${id}' from COMMANDS in test/hostile.test.ts: there is no such command`)
-  expect([...missing, ...removed]).toEqual([])
+  expect(Object.keys(COMMANDS).filter((id) => !ids.includes(id))).toEqual([])
 })
 
 test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id, cases) => {
@@ -1115,3 +1093,46 @@ test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id,
     for (const value of values) expect(JSON.stringify(JSON.parse(value))).toContain(SLY)
   }
 })
+
+/** Things on the server that are full of hostile text, by the name of an argument or flag. */
+const EXISTING: Record<string, string> = {
+  stream: STREAM,
+  consumer: CONSUMER,
+  bucket: 'EVIL',
+  key: KEY,
+}
+
+/** Ends a command that waits without output for this long. Its output so far is checked. */
+const ENDLESS_MS = 10_000
+
+/**
+ * Derives arguments from the declaration of a command: names that exist, hostile text in each
+ * argument in turn, and one argument too many.
+ */
+function createDefaultCases({args, flags}: Command): string[][] {
+  const chooseValue = (name: string, options?: string[]) => options?.[0] ?? EXISTING[name] ?? SLY
+  const values = Object.entries(args).map(([name, {options}]) => chooseValue(name, options))
+  const requiredCount = Object.values(args).filter(({required}) => required).length
+  const requiredFlags = Object.values(flags)
+    .filter(({required}) => required)
+    .flatMap(({name, options}) => [`--${name}`, chooseValue(name, options)])
+
+  const hostile = values.flatMap((_, i) =>
+    [SLY, EVIL].map((text) => values.with(i, text).slice(0, Math.max(i + 1, requiredCount))),
+  )
+  return [values, ...hostile, [...values, SLY]].map((words) => [...words, ...requiredFlags])
+}
+
+for (const command of commands.filter(({id}) => !(id in COMMANDS))) {
+  test(`${command.id} cannot control the terminal`, async () => {
+    const outputs: string[] = []
+    for (const args of createDefaultCases(command)) {
+      const output = await shown([...command.id.split(':'), ...args], {timeout: ENDLESS_MS})
+      expect(output.replace(OWN, ''), args.join(' ')).not.toMatch(OBEYED)
+      outputs.push(output)
+    }
+
+    const advice = 'no hostile text was printed: add arguments that print it to COMMANDS'
+    expect(outputs.join(''), advice).toContain('pwned')
+  })
+}
