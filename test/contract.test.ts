@@ -8,6 +8,7 @@ import {
   globalFlags,
   index,
   listExamples,
+  listedCommands,
   readBuildFile,
   typed,
 } from './support/program/build.ts'
@@ -279,9 +280,11 @@ describe('what users guess from similar commands', () => {
   })
 })
 
-test('the help of the program begins with the first steps, and has every command in a group', async () => {
+test('the help of the program begins with the first steps, and lists every command', async () => {
   const text = String(await renderHelp('', index, readBuildFile, []))
   expect(text).toMatch(/^.*\n\nStart here\n {2}nats server run .*\n(.+\n)* {2}nats server doctor /)
   expect(text).toMatch(/\nJetStream\n(.+\n)* {2}dead-letters /)
-  expect(text).not.toContain('More commands')
+
+  const names = new Set(listedCommands.map(({id}) => id.split(':')[0]))
+  expect([...names].filter((name) => !text.includes(`\n  ${name} `))).toEqual([])
 })
