@@ -16,7 +16,8 @@ import {
 } from '../../lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
 import {checkConfig} from '../../lib/jetstream/config/fields.ts'
-import type {ConsumerConfig} from '../../lib/jetstream/consumers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '../../lib/jetstream/consumers.ts'
+import type {LossRecord} from '../../lib/jetstream/loss/announcement.ts'
 import {forecastSavedConsumer} from '../../lib/jetstream/loss/forecast.ts'
 import {all, pickStream, streamArg} from '../../lib/jetstream/pick.ts'
 import {writeNamedFile} from '../../lib/os/files.ts'
@@ -52,7 +53,7 @@ export default class ConsumerAdd extends NatsCommand {
   }
   static override contradictions = [contradictions, {'dry-run': ['output']}]
 
-  async run() {
+  async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {
     const {args, flags, raw} = await this.parse(ConsumerAdd)
     // An empty deliver subject is how the Go client asks for a pull consumer.
     const given = namesOfGiven(raw)

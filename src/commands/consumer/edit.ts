@@ -9,11 +9,12 @@ import {
   changeConfig,
   changeDescription,
   changeFlags,
+  type EditPreview,
   readConfigFile,
   wantsEditor,
 } from '../../lib/jetstream/config/change.ts'
 import {CONSUMER_FIELDS} from '../../lib/jetstream/config/consumer-fields.ts'
-import {pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 
@@ -32,7 +33,7 @@ export default class ConsumerEdit extends NatsCommand {
   static override flags = {all, ...editableFlags, ...changeFlags('consumer')}
   static override contradictions = [contradictions, {interactive: ['config']}]
 
-  async run() {
+  async run(): Promise<ConsumerInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(ConsumerEdit)
     const file = flags.config ? await readConfigFile(flags.config, CONSUMER_FIELDS) : undefined
     const api = await this.jetstream()

@@ -24,6 +24,7 @@ import {counted} from '../../lib/output/human.ts'
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
 type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}
+type Dropped = {planned: number; deleted: number; messages_deleted: number; dry_run?: true}
 
 export default class DeadLettersDrop extends NatsCommand {
   readonly impact = 'deletes'
@@ -46,7 +47,7 @@ export default class DeadLettersDrop extends NatsCommand {
     }),
   }
 
-  async run() {
+  async run(): Promise<Dropped> {
     const {args, flags} = await this.parse(DeadLettersDrop)
     const selection = {...flags, ...args}
     needSelection(selection)

@@ -65,7 +65,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     to: text('SUBJECT', 'Publish to this subject instead of the original ones'),
   }
 
-  async run() {
+  async run(): Promise<ReturnType<typeof toResult> & {dry_run?: true}> {
     const {args, flags} = await this.parse(DeadLettersReplay)
     const {to} = flags
     const selection = {...flags, ...args}

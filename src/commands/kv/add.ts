@@ -4,7 +4,9 @@ import {examples} from '../../lib/flags/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {KV} from '../../lib/jetstream/bucket/kind.ts'
+import type {Difference} from '../../lib/jetstream/config/fields.ts'
 import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
+import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {addFlags, newKvConfig, renderKvInfo} from '../../lib/kv/config.ts'
 
 export default class KvAdd extends NatsCommand {
@@ -23,7 +25,9 @@ export default class KvAdd extends NatsCommand {
   static override contradictions = [{mirror: ['source']}]
 
   /** With exit code 8, `differences` lists the settings that differ. */
-  async run() {
+  async run(): Promise<
+    ({bucket: string} & StreamInfo) | {bucket: string; differences: Difference[]}
+  > {
     const {args, flags} = await this.parse(KvAdd)
     const config = newKvConfig(args.bucket, flags)
     const api = await this.jetstream()

@@ -4,6 +4,7 @@ import type {JetStreamApi} from '../../lib/jetstream/api.ts'
 import {updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, KV, toBucketName} from '../../lib/jetstream/bucket/kind.ts'
+import type {EditPreview} from '../../lib/jetstream/config/change.ts'
 import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {changeKvConfig, editFlags, renderKvInfo} from '../../lib/kv/config.ts'
@@ -19,7 +20,7 @@ export default class KvEdit extends BucketEditCommand {
   static override args = {bucket: bucketArg}
   static override flags = {...editFlags, ...confirmation}
 
-  async run() {
+  async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(KvEdit)
     const api = await this.jetstream()
     const before = await bucketInfo(api, KV, args.bucket)

@@ -3,7 +3,9 @@ import {examples} from '../../lib/flags/flags.ts'
 import {createBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, newBucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {OBJECT} from '../../lib/jetstream/bucket/kind.ts'
+import type {Difference} from '../../lib/jetstream/config/fields.ts'
 import {forecastNewStream} from '../../lib/jetstream/loss/forecast.ts'
+import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {newObjectConfig} from '../../lib/object/config.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
@@ -19,7 +21,9 @@ export default class ObjectAdd extends NatsCommand {
   static override args = {bucket: bucketArg}
   static override flags = newBucketFlags
 
-  async run() {
+  async run(): Promise<
+    ({bucket: string} & StreamInfo) | {bucket: string; differences: Difference[]}
+  > {
     const {args, flags} = await this.parse(ObjectAdd)
     const config = newObjectConfig(args.bucket, flags)
     const api = await this.jetstream()

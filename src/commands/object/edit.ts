@@ -3,6 +3,8 @@ import {confirmation} from '../../lib/flags/flags.ts'
 import {applyBucketOptions, updateBucket} from '../../lib/jetstream/bucket/config.ts'
 import {bucketArg, bucketFlags} from '../../lib/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '../../lib/jetstream/bucket/kind.ts'
+import type {EditPreview} from '../../lib/jetstream/config/change.ts'
+import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {renderObjectStoreInfo} from '../../lib/object/render.ts'
 
 export default class ObjectEdit extends BucketEditCommand {
@@ -16,7 +18,7 @@ export default class ObjectEdit extends BucketEditCommand {
   static override args = {bucket: bucketArg}
   static override flags = {...bucketFlags, ...confirmation}
 
-  async run() {
+  async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(ObjectEdit)
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, args.bucket)

@@ -6,6 +6,7 @@ import {
   changeConfig,
   changeDescription,
   changeFlags,
+  type EditPreview,
   readConfigFile,
   STREAM,
   wantsEditor,
@@ -14,7 +15,7 @@ import {STREAM_FIELDS} from '../../lib/jetstream/config/stream-fields.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {updateStream} from '../../lib/jetstream/make-stream.ts'
 import {all, streamArg} from '../../lib/jetstream/pick.ts'
-import {pickStreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
+import {pickStreamInfo, type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
 import {
   aboutField,
   buildStream,
@@ -39,7 +40,7 @@ export default class StreamEdit extends NatsCommand {
   static override flags = {all, ...streamFlags, ...removalFlags, ...changeFlags('stream')}
   static override contradictions = [contradictions, {interactive: ['config']}]
 
-  async run() {
+  async run(): Promise<StreamInfo | EditPreview> {
     const {args, flags, raw} = await this.parse(StreamEdit)
     const file = flags.config ? readConfigFile(flags.config, STREAM_FIELDS) : undefined
     const api = await this.jetstream()

@@ -19,7 +19,14 @@ import type {Receiver} from '../../lib/wire/receiver.ts'
 
 const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
 
-export default class StreamGrep extends NatsCommand<StoredRecord> {
+type Line =
+  | (StoredRecord & {
+      /** With -A, -B or -C: false for the messages around a match. */
+      match?: boolean
+    })
+  | {stream: string; count: number}
+
+export default class StreamGrep extends NatsCommand<Line> {
   readonly impact = 'reads'
   static override summary = 'Search messages'
   static override description =

@@ -24,6 +24,8 @@ export type ClusterInfo = Json & {
   raft_group?: string
   leader?: string
   leader_since?: string
+  system_account?: boolean
+  traffic_account?: string
   replicas?: PeerInfo[] | null
 }
 

@@ -80,6 +80,7 @@ export type StreamState = Json & {
 /** The state of a mirror or source. `active` is the time since the last contact, -1 for never. */
 export type SourceState = Json & {
   name: string
+  seq?: Integer
   lag?: Integer
   active?: Integer
   external?: {api?: string; deliver?: string}

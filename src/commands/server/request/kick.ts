@@ -2,6 +2,7 @@ import {NotFoundError} from '../../../lib/base/errors.ts'
 import {toJson} from '../../../lib/base/json.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {Args, examples, sequenceArg} from '../../../lib/flags/flags.ts'
+import type {Connection} from '../../../lib/server/answers.ts'
 import {requestFlags, toServerSelection, warnOfPages} from '../../../lib/server/request.ts'
 import {conform} from '../../../lib/system/conform.ts'
 import {commandServer} from '../../../lib/system/requests.ts'
@@ -52,7 +53,7 @@ export default class ServerRequestKick extends NatsCommand {
     ].filter(Boolean)
     this.notice(`Disconnected client ${cid} from server ${server.name}: ${who.join(', ')}`)
 
-    const result = {server, cid, client}
+    const result = {server, cid, client: client as typeof CLIENT & Partial<Connection>}
     // All `server request` commands print JSON, even without --json.
     this.log(toJson(result, 2))
     return result

@@ -11,6 +11,7 @@ import {
   type Announcement,
   type Forecast,
   type LossPlan,
+  type LossRecord,
   reportForecasts,
   toLossRecord,
 } from '../loss/announcement.ts'
@@ -19,6 +20,7 @@ import type {StreamConfig} from '../streams.ts'
 import {
   checkConfig,
   configNeeds,
+  type Difference,
   differences,
   type Fields,
   isZero,
@@ -81,6 +83,9 @@ export type ChangedAsset<T, Info> = {
   update: (config: T, announcement: Announcement) => Promise<Info>
 }
 
+/** The result of an edit with --dry-run. */
+export type EditPreview = {differences: Difference[]} & Partial<LossRecord>
+
 type Reporter = {
   /** Shows the differences. */
   announce: (text: Text) => void
@@ -123,7 +128,7 @@ export async function changeConfig<T extends Json, Info>(
     const forecast = await subject.forecast(config)
     if (dryRun) {
       reportForecasts([forecast], report)
-      const result = {differences: changes, ...toLossRecord(forecast.loss)}
+      const result: EditPreview = {differences: changes, ...toLossRecord(forecast.loss)}
       throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
     }
 

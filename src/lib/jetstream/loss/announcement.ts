@@ -1,4 +1,5 @@
 import {Exit, ExitCode} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
 import {isInputTerminal} from '../../output/terminal.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
 import {describeLoss} from './operation.ts'
@@ -69,9 +70,11 @@ export function reportForecasts(
 }
 
 /** The loss in JSON, with the names that `diff` uses. */
-export function toLossRecord({messages, estimated, positions}: Loss) {
+export function toLossRecord({messages, estimated, positions}: Loss): LossRecord {
   return {messages, estimated: estimated !== undefined, positions}
 }
+
+export type LossRecord = {messages: Integer; estimated: boolean; positions: number}
 
 /**
  * Proof that the user knows what some streams will lose. Every request that can remove something
