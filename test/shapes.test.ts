@@ -1,27 +1,37 @@
-import {cpSync, readFileSync} from 'node:fs'
+import {cpSync, readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {interpret} from '../src/argv.ts'
-import type {Output} from '../src/help/help-json.ts'
+import {cacheFolder} from '../src/lib/local-server/find.ts'
 import {createAuthFixture} from './support/fixtures/auth-examples.ts'
+import {certificateAuthority, tlsConfig} from './support/fixtures/certs.ts'
 import {
   createExampleData,
   createFileContent,
   writeExampleFiles,
 } from './support/fixtures/examples.ts'
 import {temporaryFolder} from './support/lifetime.ts'
+import {findJsonSteps} from './support/pages/json-steps.ts'
+import {readSteps} from './support/pages/transcript.ts'
 import {index, ROOT} from './support/program/build.ts'
+import {findMismatches, SHAPES} from './support/program/shapes.ts'
 import {nats} from './support/run/cli.ts'
 import {splitWords} from './support/run/shell-words.ts'
+import {connectTo} from './support/servers/client.ts'
 import {NOWHERE} from './support/servers/nowhere.ts'
-import {accountsConfig, createAccountPicker, startServer} from './support/servers/server.ts'
-import {SYSTEM, startSystem} from './support/servers/system.ts'
+import {packRelease, serveRelease} from './support/servers/releases.ts'
+import {
+  accountsConfig,
+  createAccountPicker,
+  freePorts,
+  startServer,
+} from './support/servers/server.ts'
+import {SYSTEM, type System, startSystem} from './support/servers/system.ts'
 
-const SHAPES: {[id: string]: Output[]} = JSON.parse(
-  readFileSync(join(ROOT, 'src', 'shapes.json'), 'utf8'),
-)
-
-/** Command lines that together print every kind of JSON. */
+/**
+ * Command lines whose JSON is compared with their types, in addition to those in sessions
+ * (support/pages/play.ts). A new command belongs here only if no session can run it.
+ */
 const COMMANDS = [
   'nats apply -f base.yaml --dry-run --json',
   'nats apply -f base.yaml --yes --json',
@@ -32,6 +42,7 @@ const COMMANDS = [
   'nats subscribe orders.new --count 1 --json',
   'nats subscribe "orders.>" --count 8 --report-subjects --json',
   'nats request help.me please --json',
+  'nats reply Ask answer --count 1 --json & while kill -0 $!; do nats request Ask x -H A:1 --timeout 1s; done >&2',
   'nats rtt --json',
   'nats trace orders.new --json',
   `nats stream add E --subjects '$JS.EVENT.ADVISORY.STREAM.>' --defaults >&2; nats stream add NEW --subjects new --defaults >&2; nats events --stream E -T --json`,
@@ -41,6 +52,12 @@ const COMMANDS = [
   'nats bench agent --name a --json & nats bench pub b --msgs 10 --agents a --timeout 60s >/dev/null; kill -INT $!; wait',
   'nats bench js pub sync orders.new --msgs 3 --stream ORDERS --json',
   'nats bench js pub async orders.new --msgs 3 --stream ORDERS --json',
+  'nats bench js pub atomic bench.a --msgs 3 --create --json',
+  'nats bench js pub fast bench.a --msgs 3 --create --json',
+  'nats bench latency bench.a --msgs 3 --json',
+  'nats bench service request help.me --msgs 3 --json',
+  'nats bench service serve bench.a --msgs 1 --json & while kill -0 $!; do nats request bench.a x --timeout 1s; done >&2',
+  'nats bench sub orders.new --msgs 3 --json',
   'nats bench pub b --msgs 3 --json',
   'nats bench pubsub b --msgs 3 --json',
   'nats bench js ordered --stream ORDERS --msgs 3 --json',
@@ -70,6 +87,7 @@ const COMMANDS = [
   'nats completion fish --json',
   'nats completion fish --install --json',
   'nats account info --json',
+  'nats account tls --server $TLS_URL --tlsca $TLS_CA --json',
   'nats account backup saved --force --json',
   'nats account backup saved --force >&2 && nats stream rm ORDERS --force >&2 && nats account restore saved --json',
   'nats errors ls "stream not found" --json',
@@ -98,12 +116,16 @@ const COMMANDS = [
   'nats stream gaps ORDERS --json',
   'nats stream get ORDERS 1 --json',
   'nats stream cat ORDERS --limit 1 --json',
+  'nats stream view HITS --json',
   'nats stream grep ORDERS timeout --limit 1 --json',
   'nats stream rmm ORDERS 3 --force --json',
   'nats stream purge ORDERS --keep 50 --force --json',
   'nats stream purge "ORD*" --keep 50 --force --json',
   'nats stream rm "ORD*" --dry-run --json',
   'nats stream rm ORDERS --force --json',
+  'for s in A B; do nats stream add $s --subjects $s --replicas 3 --defaults; nats stream cluster step-down $s --preferred N1 --force; done >&2; nats stream cluster balance --json',
+  'nats stream add C --subjects C --replicas 3 --defaults >&2 && nats stream cluster step-down C --force --json',
+  'nats stream add D --subjects D --replicas 2 --defaults >&2 && peer=$(nats stream info D -j | jq -r .cluster.leader) && nats stream cluster peer-remove D $peer --force --json',
   'nats dead-letters setup --json',
   'nats dead-letters ls --json',
   'nats dead-letters show 1 --json',
@@ -121,6 +143,10 @@ const COMMANDS = [
   'nats consumer report ORDERS --json',
   'nats consumer find ORDERS --json',
   'nats consumer next ORDERS DISPATCH --json',
+  'nats consumer sub ORDERS DISPATCH --json | head -1',
+  'nats consumer next ORDERS PINNED >&2 && nats consumer unpin ORDERS PINNED primary --force --json',
+  '{ nats stream add E --subjects E --replicas 3 --defaults; for c in A B; do nats consumer add E $c --pull --defaults; nats consumer cluster step-down E $c --preferred N1 --force; done; } >&2; nats consumer cluster balance E --json',
+  '{ nats stream add F --subjects F --replicas 3 --defaults && nats consumer add F A --pull --defaults; } >&2 && nats consumer cluster step-down F A --force --json',
   'nats consumer pause ORDERS DISPATCH 1h --force --json',
   'nats consumer pause ORDERS "D*" 1h --force --json',
   'nats consumer rm ORDERS "D*" --dry-run --json',
@@ -212,6 +238,8 @@ const COMMANDS = [
   'nats server stream-check --json',
   'nats server consumer-check --json',
   'nats server generate --list --json',
+  'NATS_SERVER_CACHE=$HOME/cache nats server install --json',
+  'nats server run --port $FREE_PORT --json > out & until test -s out; do kill -0 $! || break; sleep 0.1; done; kill -INT $!; wait; cat out',
   'nats server generate lab --template development --json',
   'nats server mappings "orders.*" "shop.{{wildcard(1)}}" orders.new --json',
   'nats server passwd --pass "correct horse" --cost 4 --json',
@@ -225,6 +253,7 @@ const COMMANDS = [
   'nats server request ipqueue --filter "JetStream API queue" --json',
   'nats server request jetstream --all --json',
   'nats server request jetstream-health --json',
+  'nats server request kick $CLIENT_ID N1 --json',
   'nats server request leafnodes --json',
   'nats server request profile heap --json',
   'nats server request raft --json',
@@ -299,58 +328,35 @@ const COMMANDS = [
   'nats server cluster peer-remove N3 --force --json',
 ]
 
-/** Commands whose JSON is not compared with their types yet. Do not add new commands here. */
-const NOT_COVERED = [
-  'account:tls',
-  'bench:js:pub:atomic',
-  'bench:js:pub:fast',
-  'bench:latency',
-  'bench:service:request',
-  'bench:service:serve',
-  'bench:sub',
-  'consumer:cluster:balance',
-  'consumer:cluster:step-down',
-  'consumer:sub',
-  'consumer:unpin',
-  'reply',
-  'server:install',
-  'server:request:kick',
-  'server:run',
-  'stream:cluster:balance',
-  'stream:cluster:peer-remove',
-  'stream:cluster:step-down',
-  'stream:view',
-]
-
 /** Command lines that change data, so each of them gets its own account. */
 const WRITES =
   /nats (apply|account (backup|restore)|bench|(consumer|counter|dead-letters|kv|object|stream) (?!cat|export|find|gaps|get|grep|history|info|list|ls|report|show|state|subjects|view|watch))/
+/** Command lines that need a terminal. */
+const IN_TERMINAL = /^nats stream view /
+/** Command lines that need an account in a cluster. */
+const CLUSTERED = /nats (stream|consumer) cluster /
 /** Command lines that disrupt the shared servers, so they run last, one after the other. */
-const DISRUPTIVE = /^nats server (cluster|config) /
+const DISRUPTIVE = /nats (server config|(server|stream|consumer) cluster) /
 /** The number of command lines that run in parallel. Many of them only wait. */
 const AT_A_TIME = 8
 
-test('this file covers every command that prints JSON', () => {
-  const covered = new Set(COMMANDS.map(idOf))
-  const uncovered = Object.entries(SHAPES)
-    .filter(([id, outputs]) => outputs.length > 0 && !covered.has(id))
-    .map(([id]) => id)
-  const missing = uncovered
-    .filter((id) => !NOT_COVERED.includes(id))
+test('every command that prints JSON is run with --json, in a session or in this file', () => {
+  const covered = new Set([...COMMANDS.map(idOf), ...listCoveredBySessions()])
+  const missing = Object.entries(SHAPES)
+    .filter(([id, outputs = []]) => outputs.length > 0 && !covered.has(id))
     .map(
-      (id) => `Add 'nats ${id.replaceAll(':', ' ')} … --json' to COMMANDS in test/shapes.test.ts`,
+      ([id]) =>
+        `Add '$ nats ${id.replaceAll(':', ' ')} … --json' and its output to a session in ` +
+        'test/sessions: below a ## heading, without pipes, redirections or variables',
     )
-  const outdated = NOT_COVERED.filter((id) => !uncovered.includes(id)).map(
-    (id) => `Remove '${id}' from NOT_COVERED in test/shapes.test.ts`,
-  )
-  expect([...missing, ...outdated]).toEqual([])
+  expect(missing).toEqual([])
 })
 
 test('commands print the JSON that their types declare (npm run generate)', async () => {
   const {run, close} = await openWorlds()
   const problems: {[line: string]: string[]} = {}
   const check = async (line: string) => {
-    const found = mismatchesOf(idOf(line), await run(line))
+    const found = findMismatches(idOf(line), await run(line))
     if (found.length > 0) problems[line] = found
   }
 
@@ -364,6 +370,17 @@ test('commands print the JSON that their types declare (npm run generate)', asyn
   await close()
   expect(problems).toEqual({})
 })
+
+/** The IDs of the commands that sessions expect to print JSON, not only an error or `[]`. */
+function listCoveredBySessions(): string[] {
+  const folder = join(ROOT, 'test', 'sessions')
+  return readdirSync(folder)
+    .filter((name) => name.endsWith('.md'))
+    .flatMap((name) => readFileSync(join(folder, name), 'utf8').split(/^## /m).slice(1))
+    .flatMap((section) => [...findJsonSteps(readSteps(section.split('\n')))])
+    .filter(([{output}]) => /^(\{|\[$)/.test(output[0] ?? ''))
+    .map(([, id]) => id)
+}
 
 /** The ID of the command whose output a line prints. */
 function idOf(line: string): string {
@@ -387,7 +404,10 @@ async function openWorlds() {
     createExampleData(shared, {letters: true, stores: true, services: true}),
   ])
 
+  const variables = await createVariables(system)
+
   const chooseUrl = (line: string) => {
+    if (CLUSTERED.test(line)) return system.appUrl
     if (SYSTEM.test(line)) return system.url
     return WRITES.test(line) ? nextAccount().url : shared
   }
@@ -396,8 +416,12 @@ async function openWorlds() {
     const home = temporaryFolder()
     const execute = async (url: string) => {
       const PATH = `${join(home, 'bin')}:${process.env.PATH}`
-      const env = {EDITOR: 'true', APP_URL: system.appUrl, NOWHERE, PATH}
-      const {stdout, stderr} = await nats.on(() => url).shell(line, {home, cwd: home, env})
+      const env = {...variables, PATH}
+      const program = nats.on(() => url)
+      const options = {home, cwd: home, env}
+      const {stdout, stderr} = IN_TERMINAL.test(line)
+        ? await program.shownInTerminal(splitWords(line).slice(1), options)
+        : await program.shell(line, options)
       return stdout || JSON.stringify(stderr)
     }
 
@@ -408,7 +432,7 @@ async function openWorlds() {
 
     const url = chooseUrl(line)
     writeExampleFiles(home, url)
-    if (url === system.url || url === shared) return execute(url)
+    if ([system.url, system.appUrl, shared].includes(url)) return execute(url)
 
     const stop = await createExampleData(url, createFileContent(line))
     return execute(url).finally(stop)
@@ -417,48 +441,25 @@ async function openWorlds() {
   return {run, close: () => Promise.all(populations.map((stop) => stop()))}
 }
 
-/** The differences between the output of a command and its closest shape. */
-function mismatchesOf(id: string, stdout: string): string[] {
-  // A single value is indented; streams have one value per line.
-  const isWhole = /^([[{]$|\[\])/m.test(stdout.split('\n', 1)[0]!)
-  const values: unknown[] = isWhole
-    ? [JSON.parse(stdout)]
-    : stdout
-        .trimEnd()
-        .split('\n')
-        .map((text) => JSON.parse(text))
+/** Returns the environment of the command lines, and starts what its variables refer to. */
+async function createVariables({appUrl}: System) {
+  const authority = await certificateAuthority()
+  const secure = await startServer({config: tlsConfig(await authority.issue('server'))})
+  const releases = await serveRelease(await packRelease())
+  const [urlOfN1 = ''] = appUrl.split(',')
+  const {nc} = await connectTo(urlOfN1)
+  const [port] = await freePorts(1)
 
-  const shapes = SHAPES[id]!.filter(({lines = false}) => lines !== isWhole).map(({shape}) => shape)
-  if (shapes.length === 0) {
-    return [`it prints ${isWhole ? 'a value' : 'lines'}, which its types do not declare`]
+  return {
+    APP_URL: appUrl,
+    CLIENT_ID: String(nc.info?.client_id),
+    EDITOR: 'true',
+    FREE_PORT: String(port),
+    NATS_SERVER_CACHE: cacheFolder(),
+    NATS_SERVER_RELEASES: releases.url,
+    NO_COLOR: '1',
+    NOWHERE,
+    TLS_CA: authority.ca,
+    TLS_URL: secure.url,
   }
-
-  return values.flatMap((value) => {
-    const found = shapes.map((shape) => compare(value, shape, ''))
-    return found.find((one) => one.length === 0) ?? found[0]!
-  })
-}
-
-/**
- * Lists the differences between a value and a shape, such as
- * `.config.name: string instead of number`. Null matches every shape.
- */
-function compare(value: unknown, shape: unknown, path: string): string[] {
-  if (shape === 'any' || value === null) return []
-  if (shape === undefined) return [`${path}: not declared`]
-  if (Array.isArray(value) && Array.isArray(shape)) {
-    return value.flatMap((one, i) => compare(one, shape[0], `${path}[${i}]`))
-  }
-
-  const isObject = (one: unknown): one is {[name: string]: unknown} =>
-    typeof one === 'object' && !Array.isArray(one)
-  if (isObject(value) && isObject(shape)) {
-    return Object.entries(value).flatMap(([name, member]) =>
-      compare(member, shape[name] ?? shape['*'], `${path}.${name}`),
-    )
-  }
-
-  const typeOf = (one: unknown) => (Array.isArray(one) ? 'array' : typeof one)
-  const declared = typeof shape === 'string' ? shape : typeOf(shape)
-  return typeOf(value) === declared ? [] : [`${path}: ${typeOf(value)} instead of ${declared}`]
 }

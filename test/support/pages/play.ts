@@ -1,11 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {afterAll, expect, inject, test} from 'vitest'
 import {temporaryFolder} from '../lifetime.ts'
+import {findMismatches} from '../program/shapes.ts'
 import {nats, type Options, type Result, type Running, SIMPLE} from '../run/cli.ts'
 import {connectTo, until} from '../servers/client.ts'
 import {NOWHERE} from '../servers/nowhere.ts'
 import {accountsConfig, createAccountPicker, startCluster, startServer} from '../servers/server.ts'
 import {startSystem} from '../servers/system.ts'
+import {findJsonSteps} from './json-steps.ts'
 import {formatOutput, likeExpected, readSteps, type Step, writeSteps} from './transcript.ts'
 
 /**
@@ -36,7 +38,7 @@ const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, 
 /**
  * Runs the commands of a session in test/sessions. Each heading is a test, with its own HOME and
  * folder. Commands before the first heading prepare each test. With --update, writes the actual
- * output into the file.
+ * output into the file. The output of commands with --json is also compared with their types.
  */
 export async function play(file: string): Promise<void> {
   const [introduction, ...sections] = readFileSync(file, 'utf8').split(/^(?=## )/m)
@@ -52,16 +54,28 @@ export async function play(file: string): Promise<void> {
       const home = temporaryFolder()
       const env = {NATS_TIMEOUT: '10s', ...environment()}
       const run = shellWith({home, cwd: home, env})
-      const output = async (command: string) =>
-        formatOutput(await run(command)).map((line) => line.replaceAll(home, '~'))
       for (const {command} of preparation) expect(await run(command)).toMatchObject({code: 0})
 
       const expected = readSteps(lines)
+      const jsonSteps = findJsonSteps(expected)
       const actual: (Step | string)[] = []
       for (const part of expected) {
-        if (typeof part === 'string') actual.push(part)
-        else actual.push({...part, output: likeExpected(part.output, await output(part.command))})
+        if (typeof part === 'string') {
+          actual.push(part)
+          continue
+        }
+
+        const result = await run(part.command)
+        const output = formatOutput(result).map((line) => line.replaceAll(home, '~'))
+        actual.push({...part, output: likeExpected(part.output, output)})
+
+        const id = jsonSteps.get(part)
+        if (id && result.stdout !== '') {
+          const message = `the JSON of '${part.command}' differs from its types (npm run generate)`
+          expect.soft(findMismatches(id, result.stdout), message).toEqual([])
+        }
       }
+
       if (inject('update')) sections[i] = [heading, ...writeSteps(actual)].join('\n')
       else expect(writeSteps(actual).join('\n')).toBe(writeSteps(expected).join('\n'))
     })
