@@ -27,7 +27,7 @@ const spansIn = (text: string) =>
  * internal commands.
  */
 const EXPECTED =
-  /unknown command "(.* )?([A-Z]|hello|__complete)|has no flag --X|unknown flag '--completion-bash'/
+  /unknown command "(.* )?([A-Z]|hello|welcome|__complete)|has no flag --X|unknown flag '--completion-bash'/
 /** Looks like a command, but is the description of a stream. */
 const NO_COMMAND = 'nats bench stream'
 
