@@ -9,6 +9,7 @@
 //     help.cjs         renders help
 //     guide.cjs        renders pages of docs/
 //     help-json.cjs    describes commands as JSON
+//     help-llm.cjs     describes commands as Markdown
 //     complete.cjs     completes command lines
 //     names.cjs        looks up names for completion, on servers and in contexts
 //     isolation.cjs    runs several commands in one process
@@ -46,6 +47,7 @@ const SEPARATE = [
   'lib/plugins/plugins',
   'help/guide',
   'help/help-json',
+  'help/help-llm',
   'completion/complete',
   'completion/names',
   'lib/shell/isolation',

@@ -37,6 +37,7 @@ export type Request =
   | {kind: 'version'}
   | {kind: 'help'; id: string}
   | {kind: 'help as JSON'; id: string}
+  | {kind: 'help as Markdown'; id: string}
   /** `nats help checks` */
   | {kind: 'guide'; name: string}
   | {kind: 'run'; id: string; argv: string[]}
@@ -50,6 +51,7 @@ export type Request =
 export const CONNECTION_FLAGS = 'flags'
 
 const RUN_PLUGIN = 'plugins:run'
+const HELP_LLM = '--help-llm'
 
 /** These flags identify the old form of `bench`. */
 const OLD_BENCH = /^--(pub|sub|request|reply|js|kv)(=|$)/
@@ -68,6 +70,8 @@ type Start = {
   /** The last global flag after the last name. */
   lastFlag?: string
   help: boolean
+  /** Whether the help was requested with --help-llm. */
+  isMarkdown?: boolean
   /** The words that follow. */
   rest: string[]
 }
@@ -104,8 +108,11 @@ export function interpret(argv: string[], index: Index): Request {
   if (node.id === RUN_PLUGIN && !help && /^[^-]/.test(word ?? '')) {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
-  if (help || ownFlags.includes('--help')) {
-    return {kind: [...leading, ...ownFlags].some(isJson) ? 'help as JSON' : 'help', id}
+
+  const isMarkdown = start.isMarkdown || ownFlags.includes(HELP_LLM)
+  if (help || isMarkdown || ownFlags.includes('--help')) {
+    if ([...leading, ...ownFlags].some(isJson)) return {kind: 'help as JSON', id}
+    return {kind: isMarkdown ? 'help as Markdown' : 'help', id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
@@ -134,15 +141,17 @@ function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Reque
 function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
   let start: Start = {node: root, id: '', leading: [], help: false, rest: argv}
   for (;;) {
-    const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start)
+    const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start, root)
     if (!next) return start
     start = next
   }
 }
 
-/** Reads `help` or `--help`. */
+/** Reads `help`, `--help` or `--help-llm`. */
 function readHelp(start: Start): Start | undefined {
   const [word = '', ...rest] = start.rest
+  if (word === HELP_LLM) return {...start, help: true, isMarkdown: true, rest}
+
   const isHelp = word === '--help' || word === '-h' || (word === 'help' && start.id === '')
   return isHelp ? {...start, help: true, rest} : undefined
 }
@@ -173,7 +182,7 @@ function readFlag(start: Start, globals: GlobalFlags): Start | undefined {
 }
 
 /** Reads the name of a topic or command. */
-function readName(start: Start): Start | undefined {
+function readName(start: Start, root: Node): Start | undefined {
   const {node, id} = start
   const [word = '', ...rest] = start.rest
 
@@ -181,6 +190,10 @@ function readName(start: Start): Start | undefined {
   if (id === 'errors' && /^\d+$/.test(word)) {
     return {...start, node: node.children.lookup!, id: 'errors:lookup'}
   }
+
+  // `nats auth jwt decode` is `nats jwt decode`.
+  const {jwt} = root.children
+  if (id === 'auth:jwt' && jwt) return readName({...start, node: jwt, id: 'jwt'}, root)
 
   const name = own(node.names, word) ?? word
   const child = own(node.children, name)

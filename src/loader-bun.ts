@@ -9,6 +9,7 @@ const parts: {[name: string]: () => unknown} = {
   guide: () => import('./help/guide.ts'),
   help: () => import('./help/help.ts'),
   'help-json': () => import('./help/help-json.ts'),
+  'help-llm': () => import('./help/help-llm.ts'),
   names: () => import('./completion/names.ts'),
   'old-form': () => import('./lib/bench/old-form.ts'),
   plugins: () => import('./lib/plugins/plugins.ts'),

@@ -155,7 +155,7 @@ function loadFile(name: string): unknown {
 }
 
 /** Compiling these takes no longer than reading a code cache. */
-const SMALL = ['guide', 'help', 'help-json', 'old-form', 'plugins']
+const SMALL = ['guide', 'help', 'help-json', 'help-llm', 'old-form', 'plugins']
 
 /**
  * Loads a bundled file such as `commands/context/add`.

@@ -11,6 +11,7 @@ type OldForm = typeof import('./lib/bench/old-form.ts')
 type Help = typeof import('./help/help.ts')
 type Guide = typeof import('./help/guide.ts')
 type HelpJson = typeof import('./help/help-json.ts')
+type HelpLlm = typeof import('./help/help-llm.ts')
 type Completion = typeof import('./completion/complete.ts')
 type Names = typeof import('./completion/names.ts')
 type Plugins = typeof import('./lib/plugins/plugins.ts')
@@ -95,6 +96,12 @@ export async function main(argv: string[], session?: Session): Promise<number> {
       case 'help as JSON': {
         const {describeProgram} = (await load('help-json')) as HelpJson
         write(`${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`)
+        flush()
+        return ExitCode.Done
+      }
+      case 'help as Markdown': {
+        const {renderMarkdownHelp} = (await load('help-llm')) as HelpLlm
+        write(renderMarkdownHelp(request.id, index, readBuildFile))
         flush()
         return ExitCode.Done
       }

@@ -321,6 +321,8 @@ const COMMANDS = [
   'nats auth init FIRM --json',
   'nats auth explain alice.creds --json',
   'nats auth explain other.jwt --json',
+  'nats jwt decode alice.creds --json',
+  'nats auth jwt alice.creds --json',
   'nats auth check --json',
   'nats audit checks --json',
   'nats audit gather --output a.zip --json',

@@ -46,7 +46,8 @@ const PLACES = {
   file: `
     auth:operator:restore input, auth:operator:backup output, auth:operator:import token, auth:operator:import key,
     auth:account:query output, auth:explain target, auth:nkey key, auth:nkey recipient, auth:nkey sender,
-    auth:nkey signature, plugins:run arguments, --schema, --reply-schema, file, archive, files, plan, command,
+    auth:nkey signature, jwt jwt, auth:jwt jwt,
+    plugins:run arguments, --schema, --reply-schema, file, archive, files, plan, command,
     FILE, PATH, LOCATION, object:put file`,
   'auth account': 'auth account, auth:account ACCOUNT, auth:account:imports:kv source',
   role: 'auth:account:keys key, auth ROLE',

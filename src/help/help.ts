@@ -64,7 +64,7 @@ const GROUPS = {
     'diff',
     'apply',
   ],
-  'Connections and accounts': ['context', 'account', 'auth', 'rtt'],
+  'Connections and accounts': ['context', 'account', 'auth', 'jwt', 'rtt'],
   'Servers and monitoring': ['server', 'top', 'events', 'trace', 'lint', 'audit'],
   Tools: [
     'browse',
@@ -129,6 +129,7 @@ function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
     ),
     section('Help', [
       'nats COMMAND --help   Show details and examples of a command',
+      'nats --help-llm       Show help as Markdown for AI agents; also after a command',
       'nats help flags       Show the connection flags that all commands accept',
       'nats cheat            Show example commands by topic',
     ]),

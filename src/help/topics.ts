@@ -31,6 +31,7 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   counter: {aliases: ['ctr'], summary: 'Manage counters'},
   'dead-letters': {aliases: ['dlq'], summary: 'Manage messages that consumers gave up on'},
   errors: {aliases: ['err', 'error'], summary: 'Look up JetStream error codes'},
+  jwt: {aliases: [], summary: 'Inspect JWTs'},
   kv: {aliases: [], summary: 'Manage key-value buckets'},
   object: {aliases: ['obj'], summary: 'Manage object stores'},
   plugins: {aliases: [], summary: 'Manage plugins'},

@@ -1,6 +1,7 @@
 import {randomBytes} from 'node:crypto'
 import {expect, test} from 'vitest'
 import {encodeRecord} from '../../src/lib/message/record.ts'
+import {waitBefore} from '../../src/lib/publish/flags.ts'
 import type {Options} from '../support/run/cli.ts'
 import {testRefusals} from '../support/run/refusals.ts'
 import {connectTo} from '../support/servers/client.ts'
@@ -55,6 +56,8 @@ testRefusals('pub', [
   [['a.x', 'x', '--ndjson'], 'a body and --ndjson contradict each other'],
   [['a.x', 'x', '--pace', '1x'], '--pace needs --ndjson'],
   [['--ndjson', '--pace', '0x'], '--pace: "0x" is not a factor'],
+  [['--ndjson', '--atomic', '--jitter', '1s'], '--atomic and --jitter contradict each other'],
+  [['--ndjson', '--pace', '1x', '--jitter', '1s'], '--jitter and --pace contradict each other'],
   [['--ndjson', '--pace', '1x', '--sleep', '1s'], '--sleep and --pace contradict each other'],
   ...['a b', 'a..b', 'a.', 'foo.*', 'foo.>', 'x{{ Nope }}'].map(
     (subject) => [[subject, 'x'], 'subject '] as const,
@@ -74,6 +77,28 @@ test('--sleep waits for more than 24.8 days, the longest that a timer can', asyn
   running.kill('SIGINT')
   expect((await running.done).code).toBe(130)
   expect(inbox.bodies()).toEqual(['x'])
+})
+
+test('--jitter waits between messages without --sleep', async () => {
+  const subject = subjectOfTest()
+  const inbox = await (await connectTo(server.url)).listen(subject)
+  // More than 20 equal messages would otherwise be sent at once.
+  const running = nats.start(['pub', subject, 'x', '--count', '30', '--jitter', '3000d'])
+  await inbox.until(1)
+
+  running.kill('SIGINT')
+  expect((await running.done).code).toBe(130)
+  expect(inbox.bodies()).toEqual(['x'])
+})
+
+test('each wait is --sleep plus a random time below --jitter', () => {
+  const getDelay = waitBefore({sleep: 100, jitter: 50})
+  const message = {number: 1, subject: 'a', data: new Uint8Array()}
+  const [first, ...waits] = Array.from({length: 1000}, () => getDelay(message))
+
+  expect(first).toBe(0)
+  expect(waits.filter((wait) => wait < 100 || wait >= 150)).toEqual([])
+  expect(Math.max(...waits) - Math.min(...waits)).toBeGreaterThan(40)
 })
 
 test('--sleep is the time between messages', async () => {

@@ -1,21 +1,25 @@
 import {CliError, ExitCode} from '../../lib/base/errors.ts'
+import {toJson} from '../../lib/base/json.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {ArchiveFile} from '../../lib/diagnosis/audit/archive-file.ts'
-import {ALL_SOURCES, addMetadata, type Gathering, gather} from '../../lib/diagnosis/audit/gather.ts'
-import {emptyIsNone, examples, Flags} from '../../lib/flags/flags.ts'
-import {watchReplacement} from '../../lib/os/files.ts'
+import {addMetadata, type Gathering, gather} from '../../lib/diagnosis/audit/gather.ts'
+import {
+  type GatherSettings,
+  resolveSettings,
+  settingsFlags,
+  toConfigFile,
+} from '../../lib/diagnosis/audit/gather-settings.ts'
+import {emptyIsNone, examples, Flags, text} from '../../lib/flags/flags.ts'
+import {namesOfGiven} from '../../lib/flags/usage.ts'
+import {watchReplacement, writeNamedFile} from '../../lib/os/files.ts'
 import {bytes, counted, fileTime} from '../../lib/output/human.ts'
 import {Progress} from '../../lib/output/progress.ts'
 import {UNNAMED} from '../../lib/system/answer.ts'
 import {type ArchiveProblem, describeProblem} from '../../lib/system/archive-format.ts'
-import {pick} from '../../lib/system/conform.ts'
-import {selection} from '../../lib/system/flags.ts'
 import {collectAnswers} from '../../lib/system/servers.ts'
 
 /** How long finishing the archive may take after an interruption. */
 const GRACE_MS = 10_000
-
-const part = (summary: string) => Flags.boolean({allowNo: true, default: true, summary})
 
 export default class AuditGather extends NatsCommand {
   readonly impact = 'reads'
@@ -31,6 +35,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     '',
     '--output incident.zip --no-server-profiles',
     '--no-details --json',
+    '--profile heap --profile cpu --cpu-profile-duration 10s --write-config gather.json',
   )
   static override flags = {
     output: Flags.string({
@@ -39,25 +44,28 @@ If a server does not answer, the archive lists what is missing, and the exit cod
       helpValue: 'FILE',
       summary: 'File to write or replace (default: nats-audit-DATE-TIME.zip)',
     }),
-    progress: part('Show progress on a terminal'),
-    cluster: selection.cluster,
-    'server-endpoints': part('Collect the state of servers'),
-    'server-profiles': part(
-      'Collect memory, goroutine and CPU profiles, which takes a second for each server',
-    ),
-    'account-endpoints': part('Collect the state of accounts'),
-    streams: part('Collect the state and configuration of streams'),
-    consumers: part('Collect the state and configuration of consumers'),
-    details: part('Include the names of accounts, clients, streams and subjects'),
+    progress: Flags.boolean({allowNo: true, default: true, summary: 'Show progress on a terminal'}),
+    ...settingsFlags,
+    'write-config': text('FILE', 'Save the settings for --config, and do not connect'),
   }
+  static override contradictions = [
+    {
+      profile: ['skip-profile', 'no-server-profiles'],
+      'skip-profile': ['no-server-profiles'],
+      'write-config': ['output'],
+    },
+  ]
 
-  /** Also printed with exit code 9. */
+  /** Also printed with exit code 9. With `--write-config`, the file and its content. */
   async run() {
-    const {flags} = await this.parse(AuditGather)
-    const {output = `nats-audit-${fileTime(new Date())}.zip`, cluster, progress: isShown} = flags
+    const {flags, raw} = await this.parse(AuditGather)
+    const settings = resolveSettings(flags, namesOfGiven(raw))
+    if (flags['write-config'] !== undefined) return this.save(settings, flags['write-config'])
+
+    const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: isShown} = flags
     const {answers, faults} = await collectAnswers(await this.servers(), {
       kind: 'STATSZ',
-      select: {cluster},
+      select: {cluster: settings.cluster},
     })
     const nc = await this.connect()
     const {timeout} = await this.settings()
@@ -71,14 +79,14 @@ If a server does not answer, the archive lists what is missing, and the exit cod
       silent: true,
     }))
 
-    const scope = pick(flags, ALL_SOURCES)
     const gathering: Gathering = {
       nc,
       archive,
-      scope,
+      settings,
       timeout: timeout.value,
       problems,
       notes: new Set(),
+      warn: this.warn,
     }
 
     const servers = answers.map(({server}) => server)
@@ -108,5 +116,12 @@ If a server does not answer, the archive lists what is missing, and the exit cod
 
     const message = `the archive is incomplete: ${problems.map(describeProblem).join('; ')}`
     throw new CliError(message, {exitCode: ExitCode.Partial, result})
+  }
+
+  private save(settings: GatherSettings, file: string) {
+    const content = toConfigFile(settings)
+    writeNamedFile(file, `${toJson(content, 2)}\n`, this.warn)
+    this.notice(`Saved the settings in ${file}`)
+    return {config: file, settings: content}
   }
 }

@@ -13,6 +13,8 @@ export type Claims<T = unknown> = {
   iat?: Seconds
   exp?: Seconds
   nbf?: Seconds
+  /** The intended recipient. */
+  aud?: string
   /** Public key of the signer. */
   iss: string
   /** Public key of the operator, account or user. */
@@ -21,7 +23,13 @@ export type Claims<T = unknown> = {
   nats: T & {type: Type; version?: number; tags?: string[]; issuer_account?: string}
 }
 
-export type Type = 'operator' | 'account' | 'user' | 'activation'
+export type Type =
+  | 'operator'
+  | 'account'
+  | 'user'
+  | 'activation'
+  | 'authorization_request'
+  | 'authorization_response'
 
 export type OperatorClaims = {
   signing_keys?: string[]
@@ -128,3 +136,9 @@ export type UserLimits = {
 export type Rules = {allow?: string[]; deny?: string[]}
 
 export type ActivationClaims = {subject: string; kind: ClaimsKind}
+
+/** A server asks an auth callout service whether a client may connect. */
+export type AuthorizationRequestClaims = {user_nkey?: string}
+
+/** The answer of an auth callout service: the JWT of the user, or an error. */
+export type AuthorizationResponseClaims = {jwt?: string; error?: string}

@@ -63,10 +63,10 @@ type Explained = {
   claims: Claims<OperatorClaims | AccountClaims | UserLimits>
 }
 
-/** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
-export function explain(claims: Claims): {text: string; result: Explained} {
+/** What the store knows about a JWT: who signed it, and whether servers still accept that. */
+export function findOrigin(claims: Claims) {
   const {signer, role, account} = findSigner(claims)
-  const {sub, iss, name = '', iat, nats} = claims
+  const {iss, nats} = claims
   const names = [
     signer.role && `role ${signer.role}`,
     signer.account && `account ${signer.account}`,
@@ -79,6 +79,34 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     ? `a key that account ${account.name} no longer has: servers reject it`
     : names.filter(Boolean).join(' of ') || 'an unknown key'
 
+  const revoked =
+    nats.type === 'user' &&
+    account !== undefined &&
+    isRevoked({claims: claims as Claims<UserLimits>, account})
+  return {signer, role, signedBy, isRemoved, revoked}
+}
+
+/** The limits and permissions of a user, which are those of its role if it has one. */
+export function userSections(user: Claims<UserLimits>, role?: Role): Section[] {
+  if (role || !isScoped(user)) return permissionSections(role?.template ?? user.nats)
+  return [
+    {
+      title: 'Permissions',
+      rows: [['Role', 'the account sets the permissions, and is not stored here']],
+    },
+  ]
+}
+
+/** `User alice (UA…)` */
+export function renderHeadline({name, sub, nats}: Claims): string {
+  const kind = nats.type.split('_').map((word) => word.charAt(0).toUpperCase() + word.slice(1))
+  return [...kind, name, `(${sub})`].filter(Boolean).join(' ')
+}
+
+/** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
+export function explain(claims: Claims): {text: string; result: Explained} {
+  const {signer, role, signedBy, isRemoved, revoked} = findOrigin(claims)
+  const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [
     ['Signed by', [iss, signedBy]],
     ['Issued', shownTime(iat)],
@@ -98,7 +126,7 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     return {text: renderAccountClaims(name, claims as Claims<AccountClaims>, about), result}
   }
 
-  const headline = `${nats.type.charAt(0).toUpperCase()}${nats.type.slice(1)} ${name} (${sub})`
+  const headline = renderHeadline(claims)
   if (nats.type !== 'user') {
     const {operator_service_urls: urls, signing_keys: keys} = nats as OperatorClaims
     const rows: Row[] = [...about, ['Service URL(s)', urls], ['Signing Keys', keys]]
@@ -107,7 +135,6 @@ export function explain(claims: Claims): {text: string; result: Explained} {
 
   const user = claims as Claims<UserLimits>
   const permissions = role?.template ?? user.nats
-  const revoked = account !== undefined && isRevoked({claims: user, account})
   const rows: Row[] = [
     ...about,
     ['Revoked', revoked || undefined],
@@ -115,17 +142,8 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     ['Bearer Token', permissions.bearer_token ?? false],
   ]
 
-  const sections: Section[] =
-    role || !isScoped(user)
-      ? permissionSections(permissions)
-      : [
-          {
-            title: 'Permissions',
-            rows: [['Role', 'the account sets the permissions, and is not stored here']],
-          },
-        ]
   return {
-    text: renderRecord(headline, [{rows}, ...sections]),
+    text: renderRecord(headline, [{rows}, ...userSections(user, role)]),
     result: {...result, valid: valid && !revoked && !isRemoved, revoked, permissions},
   }
 }

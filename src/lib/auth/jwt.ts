@@ -14,11 +14,13 @@ const VERSION = 2
 const SIGNATURE_BYTES = 64
 
 /** For each type of JWT: the types of keys that can sign it, and the type of the key in `sub`. */
-const KEYS: {[type in Type]: {signer: string[]; subject: string}} = {
+const KEYS: {[type in Type]: {signer: string[]; subject?: string}} = {
   operator: {signer: ['operator'], subject: 'operator'},
   account: {signer: ['operator', 'account'], subject: 'account'},
   user: {signer: ['account'], subject: 'user'},
   activation: {signer: ['account', 'operator'], subject: 'account'},
+  authorization_request: {signer: ['server']},
+  authorization_response: {signer: ['account']},
 }
 
 /**
@@ -43,9 +45,7 @@ export function readJwt<T>(
     throw fail(`the JWT is incomplete: it has ${parts.length} of 3 parts`)
   }
 
-  const [head, claims] = parts
-    .slice(0, 2)
-    .map((part) => tryJson(Buffer.from(part, 'base64url').toString()))
+  const [head, claims] = parts.slice(0, 2).map(decodePart)
   if (head === undefined || claims === undefined) throw fail('the JWT is damaged')
   if (!isObject(head) || !isObject(claims) || !isObject(claims.nats)) {
     throw fail('it is not a NATS JWT')
@@ -68,7 +68,7 @@ export function readJwt<T>(
   }
 
   const {signer, subject} = KEYS[found]
-  if (kindOfKey(String(claims.sub)) !== subject) {
+  if (subject !== undefined && kindOfKey(String(claims.sub)) !== subject) {
     throw fail(`the JWT does not contain the public key of its ${subject}`)
   }
   if (!signer.includes(kindOfKey(String(claims.iss)) ?? '')) {
@@ -86,6 +86,11 @@ export function readJwt<T>(
 
   return {jwt, claims: currentClaims(claims) as Claims<T>}
 }
+
+const decodePart = (part: string) => tryJson(Buffer.from(part, 'base64url').toString())
+
+/** The claims of a JWT that `readJwt` has accepted, without conversion to the current version. */
+export const readOriginalClaims = (jwt: string) => decodePart(jwt.split('.')[1] ?? '') as Claims
 
 /**
  * Signs claims. Limits above 2^53 stay exact, unlike with the NATS library.

@@ -66,10 +66,22 @@ export function renderAccount(account: Account): string {
  */
 export function renderAccountClaims(
   name: string,
-  {sub, iss, exp, nats}: Claims<AccountClaims>,
+  claims: Claims<AccountClaims>,
   about: Row[] = [],
   users?: number,
 ): string {
+  return renderRecord(
+    `Account ${name} (${claims.sub})`,
+    accountSections(name, claims, about, users),
+  )
+}
+
+export function accountSections(
+  name: string,
+  {iss, exp, nats}: Claims<AccountClaims>,
+  about: Row[] = [],
+  users?: number,
+): Section[] {
   const count = (items: (Import | Export)[] = [], kind: string) =>
     items.filter(({type}) => type === kind).length
   const rows: Row[] = [
@@ -87,7 +99,7 @@ export function renderAccountClaims(
     ['Service Imports', count(nats.imports, 'service')],
     ['Stream Imports', count(nats.imports, 'stream')],
   ]
-  return configuration(`Account ${name} (${sub})`, rows, limitSections(nats))
+  return [{title: 'Configuration', rows}, ...limitSections(nats)]
 }
 
 export function renderUser(user: User): string {

@@ -1,9 +1,13 @@
 export const MASK = '***'
 
+const SEED = /\bS[UAOCNX][A-Z2-7]{40,}\b/g
+
+export const maskSeeds = (text: string): string => text.replace(SEED, MASK)
+
 /** Patterns of secrets. They are bounded so that long texts are searched in linear time. */
 const SECRETS: [RegExp, string][] = [
   [/-----BEGIN.*?(?:-----END[^-]*-+|$)/gs, MASK],
-  [/\bS[UAOCNX][A-Z2-7]{40,}\b/g, MASK],
+  [SEED, MASK],
   [/\beyJ[\w-]{8,200}\.[\w-]{8,}(?:\.[\w-]*)?/g, MASK],
   [/(\bdata:[^\s,]{0,100},)[\w+/=%-]+/g, `$1${MASK}`],
 ]

@@ -170,6 +170,7 @@ export const publishFlags = {
   header,
   count: count({summary: 'Publish each message this many times', default: 1}),
   sleep: duration({summary: 'Wait this long between messages'}),
+  jitter: duration({summary: 'Add a random time below this to each wait between messages'}),
   pace: factor({
     summary:
       'With --ndjson: keep the timing of the records; 1x is the original pace, 2x twice as fast',
@@ -210,8 +211,9 @@ export const contradictions: Contradictions<PublishFlags> = {
   // The stream replies to the publisher.
   reply: ['jetstream', 'atomic', ...(Object.keys(scheduleFlags) as (keyof typeof scheduleFlags)[])],
   // A batch is sent at once, and stored as a whole or not at all.
-  atomic: ['keep-going', 'sleep', 'pace'],
+  atomic: ['keep-going', 'sleep', 'jitter', 'pace'],
   sleep: ['pace'],
+  jitter: ['pace'],
 }
 
 /**
@@ -256,18 +258,22 @@ export function checkPublish(
   return storing === true
 }
 
+export type Pacing = {sleep?: number; jitter?: number; pace?: number}
+
+/** Whether there is a pause between messages, so that each is confirmed before the next. */
+export const hasPauses = ({sleep, jitter}: Pacing): boolean =>
+  sleep !== undefined || jitter !== undefined
+
 /**
- * Returns the milliseconds to wait before a message, for --sleep and --pace. To be called once per
- * message.
+ * Returns the milliseconds to wait before a message, for --sleep, --jitter and --pace. To be called
+ * once per message.
  */
 export function waitBefore({
   sleep = 0,
+  jitter = 0,
   pace,
-}: {
-  sleep?: number
-  pace?: number
-}): (message: NumberedOutgoing) => number {
-  if (!sleep && !pace) return () => 0
+}: Pacing): (message: NumberedOutgoing) => number {
+  if (!sleep && !jitter && !pace) return () => 0
 
   let first: {recorded: number; sent: number} | undefined
   return ({time = 0}) => {
@@ -276,6 +282,7 @@ export function waitBefore({
       first = {recorded: time, sent: now}
       return 0
     }
-    return pace ? (time - first.recorded) / pace - (now - first.sent) : sleep
+    if (pace) return (time - first.recorded) / pace - (now - first.sent)
+    return sleep + Math.random() * jitter
   }
 }

@@ -9,7 +9,7 @@ import {openStdin} from '../message/stdin.ts'
 import {counted} from '../output/human.ts'
 import {flood, frame} from '../wire/flood.ts'
 import {encodedHeaders} from '../wire/internals.ts'
-import {waitBefore} from './flags.ts'
+import {hasPauses, type Pacing, waitBefore} from './flags.ts'
 
 type PublisherOptions = {
   reply?: string
@@ -24,10 +24,8 @@ type PublisherOptions = {
 const MAX_BYTES = 1024 * 1024
 const MAX_MESSAGES = 8192
 
-type PublishAllOptions = {
+type PublishAllOptions = Pacing & {
   count: number
-  sleep?: number
-  pace?: number
   oneByOne: boolean
   signal: AbortSignal
   progress?: {update(done: number): void}
@@ -61,12 +59,12 @@ export class Publisher {
 
   /** Publishes all messages, and waits until they are confirmed. */
   async publishAll(composer: Composer, options: PublishAllOptions): Promise<void> {
-    const {count, sleep, signal, progress} = options
+    const {count, sleep, jitter, signal, progress} = options
     try {
-      if (composer.fixed && !sleep && !options.oneByOne) {
+      if (composer.fixed && !sleep && !jitter && !options.oneByOne) {
         await this.flood(composer.message(undefined, 1), count, signal, progress)
       } else {
-        const oneByOne = sleep !== undefined || (options.oneByOne && !composer.fromStdin)
+        const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
         const getDelay = waitBefore(options)
         for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
           for (const message of composer.messages(bodies, count)) {

@@ -14,6 +14,7 @@ import {clock, counted, duration, number} from '../output/human.ts'
 import {Progress} from '../output/progress.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
 import {
+  hasPauses,
   MAX_LOGGED_MESSAGES,
   type PublishFlags,
   publishNeeds,
@@ -152,7 +153,7 @@ class StoreRun {
   private async send(): Promise<void> {
     const {composer, flags, publisher, progress} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
-    const isOneByOne = flags.sleep !== undefined || (composer.single && !this.isMany)
+    const isOneByOne = hasPauses(flags) || (composer.single && !this.isMany)
     const getDelay = waitBefore(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)

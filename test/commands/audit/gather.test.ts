@@ -1,13 +1,15 @@
-import {readdirSync} from 'node:fs'
+import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {buffer} from 'node:stream/consumers'
 import {promisify} from 'node:util'
 import {gunzipSync} from 'node:zlib'
 import {beforeAll, expect, test} from 'vitest'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
-import {operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
+import {operatorAuth, secretFile, systemAccountAuth} from '../../support/fixtures/auth.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
+import {NOWHERE} from '../../support/servers/nowhere.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
 
@@ -26,7 +28,14 @@ beforeAll(async () => {
   })
   await until(async () => (await system.nats('server doctor')).code === 0)
 
-  const {stdout, stderr, code} = await system.nats(['audit', 'gather', '--output', archive])
+  const {stdout, stderr, code} = await system.nats([
+    'audit',
+    'gather',
+    '--output',
+    archive,
+    '--cpu-profile-duration',
+    '100ms',
+  ])
   expect({stderr, code}).toEqual({
     stderr: expect.stringMatching(/^\S+ Collecting diagnostics from 3 servers\n$/),
     code: 0,
@@ -239,6 +248,89 @@ test('flags exclude parts of the archive', async () => {
   await system.nats.fails('audit gather --cluster C2', 3, 'there is no server with cluster C2')
 })
 
+test('--write-config saves settings without connecting, and flags override them', async () => {
+  const cwd = temporaryFolder()
+  const flags = '--profile heap --profile block --cpu-profile-duration 2s --no-streams --cluster C2'
+  const saved = await system.nats.json(
+    `audit gather ${flags} --write-config g.json -s ${NOWHERE}`,
+    {cwd},
+  )
+  const settings = {
+    cluster: 'C2',
+    server_endpoints: true,
+    account_endpoints: true,
+    streams: false,
+    consumers: true,
+    details: true,
+    subsz_page_size: 4096,
+    server_profiles: {enabled: true, cpu_duration: '2s', profiles: ['heap', 'block']},
+  }
+  expect(saved).toEqual({config: 'g.json', settings})
+  expect(JSON.parse(readFileSync(join(cwd, 'g.json'), 'utf8'))).toEqual(settings)
+  expect(statSync(join(cwd, 'g.json')).mode & 0o777).toBe(0o600)
+
+  const options = {cwd, env: {NATS_AUDIT_GATHER_CONFIG: 'g.json'}}
+  await system.nats.fails('audit gather', 3, 'there is no server with cluster C2', options)
+  await system.nats.json("audit gather --cluster '' --skip-profile block -o a.zip", options)
+  const names = [...(await contents(join(cwd, 'a.zip'))).keys()]
+  expect(names.filter((name) => /N1/.test(name) && /profiles|HIDDEN/.test(name))).toEqual([
+    'profiles/C1/N1__heap.prof',
+  ])
+})
+
+test.each([
+  ['{', 'it is not valid JSON'],
+  ['[]', 'the content must be an object'],
+  ['{"stream": false}', 'unknown field "stream"'],
+  ['{"streams": "no"}', 'streams must be a boolean'],
+  ['{"subsz_page_size": 0.5}', 'subsz_page_size must be a whole number from 1 up'],
+  [
+    '{"server_profiles": {"cpu_duration": "1m"}}',
+    'server_profiles.cpu_duration must be a duration',
+  ],
+  ['{"server_profiles": {"profiles": ["hep"]}}', 'the profile "hep" is not one of'],
+])('--config refuses %s', async (content, problem) => {
+  const cwd = temporaryFolder()
+  writeFileSync(join(cwd, 'g.json'), content)
+  await system.nats.fails('audit gather --config g.json', 2, `--config "g.json": ${problem}`, {cwd})
+})
+
+testRefusals('audit gather', [
+  [['--cpu-profile-duration', '0s'], 'is not a duration above 0 and at most 15s'],
+  [['--cpu-profile-duration', '16s'], 'is not a duration above 0 and at most 15s'],
+  [['--subsz-page-size', '0'], 'is not a whole number from 1 up'],
+  [['--profile', 'heap', '--skip-profile', 'cpu'], 'contradict each other'],
+  [['--profile', 'heap', '--no-server-profiles'], 'contradict each other'],
+  [['--profile', 'cpu', '--no-details'], '--profile cpu contains names'],
+])
+
+test.each(['2.10', undefined] as const)(
+  '--subsz-page-size requests all pages (server %s)',
+  async (version) => {
+    const {nats, url} = await startServer({name: 'S1', version, config: systemAccountAuth()})
+    const {nc} = await connectTo(url.replace('://', '://app:app@'))
+    for (let i = 0; i < 100; i++) nc.subscribe(`s.${i}`)
+    await nc.flush()
+
+    const path = join(temporaryFolder(), 'pages.zip')
+    const sys = nats.on(() => url.replace('://', '://sys:sys@'))
+    const {stderr, code} = await sys(
+      `audit gather --no-server-profiles --subsz-page-size 10 -o ${path}`,
+    )
+    const pages = [...(await contents(path))]
+      .filter(([name]) => /APP.*account_subs/.test(name))
+      .map(([, text]) => JSON.parse(text).data.subscriptions_list as {subject: string}[])
+    const subjects = pages.flat().map(({subject}) => subject)
+
+    expect(code).toBe(0)
+    expect(Math.max(...pages.map((page) => page.length))).toBe(10)
+    expect(subjects.length).toBeGreaterThanOrEqual(100)
+    // The order of subscriptions differs from one response to the next.
+    expect(new Set(subjects).size).toBeLessThan(subjects.length)
+    expect(stderr).toContain('S1 repeated subscriptions on several pages')
+  },
+)
+
 test('an interruption leaves an incomplete archive', async () => {
   const path = join(folder, 'interrupted.zip')
   // The command may end before the signal arrives.
@@ -302,7 +394,17 @@ test('commands report a server that is missing in the archive', async () => {
   const path = join(folder, 'partial.zip')
   await system.servers[2]!.freeze()
   const others = system.nats.on(() => system.url.split(',')[0]!)
-  const gathered = await others(['audit', 'gather', '--timeout', '5s', '--json', '--output', path])
+  const gathered = await others([
+    'audit',
+    'gather',
+    '--skip-profile',
+    'cpu',
+    '--timeout',
+    '5s',
+    '--json',
+    '--output',
+    path,
+  ])
   expect(gathered).toMatchObject({
     code: 9,
     stderr: expect.stringContaining('the archive is incomplete'),

@@ -31,7 +31,7 @@ const ENDLESS =
 /** The exit code after SIGINT. */
 const INTERRUPTED = 130
 /** These need operators, accounts and users. */
-const AUTH = /^nats auth |--operator/
+const AUTH = /^nats (auth|jwt) |--operator/
 const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
 
 /** Examples that cannot succeed here, with their expected error. */

@@ -19,20 +19,22 @@ import {conform} from '../../system/conform.ts'
 import {askServer, userInfo} from '../../system/requests.ts'
 import {KINDS, type Question} from '../../system/servers.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
+import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
+import {SubscriptionPages} from './subscription-pages.ts'
 
 const AT_ONCE = 10
 const MAX_UNANSWERED = 2
-const PROFILE_MS = 1000
 
 export type Gathering = {
   nc: NatsConnection
   archive: ArchiveFile
-  scope: Scope
+  settings: GatherSettings
   /** Milliseconds to wait for each answer. */
   timeout: number
   problems: ArchiveProblem[]
   /** Other lines for the log. */
   notes: Set<string>
+  warn: (text: string) => void
 }
 
 /**
@@ -75,9 +77,10 @@ export async function gather(
  * account.
  */
 async function planSteps(
-  {nc, archive, scope, timeout, problems, notes}: Gathering,
+  {nc, archive, settings, timeout, problems, notes, warn}: Gathering,
   server: ServerInfo,
 ) {
+  const {scope, pageSize, cpuDuration} = settings
   let unanswered = 0
   let isOver = false
 
@@ -94,7 +97,7 @@ async function planSteps(
   ) => {
     if (isOver) return
 
-    const maxWait = question.kind === 'PROFILEZ' ? timeout + PROFILE_MS : timeout
+    const maxWait = question.kind === 'PROFILEZ' ? timeout + cpuDuration : timeout
     let isKnown = false
     for await (const answer of askServer(nc, server, question, maxWait)) {
       isKnown = true
@@ -106,8 +109,11 @@ async function planSteps(
     if (!isKnown) notes.add(`${server.name}, version ${server.ver}, knows no ${question.kind}`)
   }
 
-  /** @param account for a question about an account */
-  const keep = (question: Question, account?: string) => {
+  /**
+   * @param account for a question about an account
+   * @param isWanted whether to write an answer to the archive
+   */
+  const keep = (question: Question, account?: string, isWanted = (_answer: Answer) => true) => {
     const {kind} = question
     const isInfo = kind === 'ACCOUNTZ' && account !== undefined
     const file = isInfo
@@ -115,6 +121,8 @@ async function planSteps(
       : `${account === undefined ? '' : 'account_'}${KINDS[kind].file}`
 
     return ask(question, file, async (answer) => {
+      if (!isWanted(answer)) return
+
       const {data, text} = answer
       const content = isInfo ? toJson({server: answer.server, data: data.account_detail}) : text
       await archive.addAnswer(
@@ -124,6 +132,18 @@ async function planSteps(
       )
       if (kind === 'JSZ' && scope.details) await keepJetStream(archive, scope, answer)
     })
+  }
+
+  const keepSubscriptions = async (account?: string) => {
+    const pages = new SubscriptionPages(pageSize, account)
+    for (let question = pages.next(); question; question = pages.next()) {
+      await keep(question, account, ({data}) => pages.add(data))
+    }
+    if (pages.repeated === 0) return
+
+    const note = `${server.name} repeated subscriptions on several pages, so others are missing; raise --subsz-page-size`
+    if (!notes.has(note)) warn(note)
+    notes.add(note)
   }
 
   const keepProfile = ({file, question}: Profile) =>
@@ -140,7 +160,7 @@ async function planSteps(
   const questions = serverQuestions(scope).filter(
     ({kind}) => scope['server-endpoints'] || (kind === 'JSZ' && wantsStreams),
   )
-  const profiles = scope['server-profiles'] ? profileQuestions(scope) : []
+  const profiles = profileQuestions(settings)
 
   const accounts: string[] = []
   if (scope['account-endpoints'] && scope.details) {
@@ -151,9 +171,11 @@ async function planSteps(
 
   return [
     ...questions.map((question) => () => keep(question)),
+    ...(scope['server-endpoints'] && scope.details ? [() => keepSubscriptions()] : []),
     ...profiles.map((profile) => () => keepProfile(profile)),
     ...accounts.map((account) => async () => {
       for (const question of accountQuestions(account)) await keep(question, account)
+      await keepSubscriptions(account)
     }),
   ]
 }
@@ -181,17 +203,6 @@ async function keepJetStream(
   }
 }
 
-/** Everything that `audit gather` can collect, by its flags. */
-export const ALL_SOURCES = {
-  'server-endpoints': true,
-  'server-profiles': true,
-  'account-endpoints': true,
-  streams: true,
-  consumers: true,
-  details: true,
-}
-type Scope = typeof ALL_SOURCES
-
 /** Questions about a server. Without details, the answers name no accounts, clients or streams. */
 function serverQuestions({details, streams, consumers}: Scope): Question[] {
   const plain: Question[] = [
@@ -214,7 +225,6 @@ function serverQuestions({details, streams, consumers}: Scope): Question[] {
     ...plain,
     {kind: 'CONNZ', options: {auth: true, subscriptions: true}},
     {kind: 'LEAFZ'},
-    {kind: 'SUBSZ', options: {subscriptions: true}},
     {kind: 'JSZ', options: {accounts: true, ...stored}},
     {kind: 'ACCOUNTZ'},
     {kind: 'HEALTHZ', options: {details: true}},
@@ -226,7 +236,6 @@ function serverQuestions({details, streams, consumers}: Scope): Question[] {
 const accountQuestions = (account: string): Question[] => [
   {kind: 'CONNZ', options: {acc: account, auth: true, subscriptions: true}},
   {kind: 'LEAFZ', options: {account}},
-  {kind: 'SUBSZ', options: {account, subscriptions: true}},
   {kind: 'ACCOUNTZ', options: {account}},
   {kind: 'RAFTZ', options: {account}},
   {kind: 'IPQUEUESZ', options: {all: true, filter: `[ACC:${account}]`}},
@@ -234,21 +243,13 @@ const accountQuestions = (account: string): Question[] => [
 
 type Profile = {file: string; question: Question}
 
-/** The profiles of goroutines and CPU contain names of accounts, streams and consumers. */
-function profileQuestions({details}: Scope): Profile[] {
-  const profile = (name: string, debug = 0, options: object = {}) => ({
-    file: debug > 0 ? `${name}_${debug}` : name,
-    question: {kind: 'PROFILEZ' as const, options: {name, debug, ...options}},
+function profileQuestions(settings: GatherSettings): Profile[] {
+  return selectProfiles(settings).map((file) => {
+    // The number in `goroutine_2` is the level of detail.
+    const [name, debug = 0] = file.split('_')
+    const duration = name === 'cpu' ? Math.ceil(settings.cpuDuration * 1e6) : undefined
+    return {file, question: {kind: 'PROFILEZ', options: {name, debug: Number(debug), duration}}}
   })
-  const plain = ['heap', 'allocs', 'mutex', 'threadcreate', 'block'].map((name) => profile(name))
-  if (!details) return plain
-
-  return [
-    profile('goroutine', 1),
-    profile('goroutine', 2),
-    ...plain,
-    profile('cpu', 0, {duration: 1e9}),
-  ]
 }
 
 /**
@@ -257,7 +258,8 @@ function profileQuestions({details}: Scope): Profile[] {
  * @param version of this program
  */
 export async function addMetadata(gathering: Gathering, version: string): Promise<void> {
-  const {nc, archive, scope, problems, notes} = gathering
+  const {nc, archive, problems, notes} = gathering
+  const {scope} = gathering.settings
   const metadata: Metadata = {
     capture_timestamp: new Date().toISOString(),
     connected_server_name: nc.info?.server_name ?? '',

@@ -16,18 +16,13 @@ export default class AuthAccountKeysLs extends AccountCommand {
     const {account} = await this.parseAccount(AuthAccountKeysLs)
     const keys = listSigningKeys(account)
 
-    const rows = keys.map(({role = '', key, description = '', template}) => {
-      if (!template) return [role, key, 'signs any user', '', '', '']
+    const rows = keys.flatMap(({role = '', key, description = '', template}) => {
+      if (!template) return []
 
       const {subs = 0, pub, sub} = template
       const count = ({allow = [], deny = []}: Rules = {}) => allow.length + deny.length
       return [
-        role,
-        key,
-        description,
-        subs === -1 ? 'Unlimited' : number(subs),
-        count(pub),
-        count(sub),
+        [role, key, description, subs === -1 ? 'Unlimited' : number(subs), count(pub), count(sub)],
       ]
     })
 
@@ -42,6 +37,12 @@ export default class AuthAccountKeysLs extends AccountCommand {
           drop: [3],
         }),
       )
+    }
+
+    const plain = keys.filter(({template}) => !template).map(({key}) => [key])
+    if (plain.length > 0) {
+      this.log()
+      this.log(renderTable('Signing Keys', ['Key'], plain))
     }
 
     return keys
