@@ -2,6 +2,7 @@ import {load, readBuildFile} from '#loader'
 import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
 import {describeError, ExitCode} from './lib/base/errors.ts'
 import type {RunningProgram, Session} from './lib/command.ts'
+import type {Text} from './lib/output/sanitize.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
 import {leaveTerminal} from './lib/output/terminal.ts'
 import {mayHidePlugin} from './lib/plugins/first-names.ts'
@@ -89,21 +90,17 @@ export async function main(argv: string[], session?: Session): Promise<number> {
       }
       case 'guide': {
         const {renderGuide} = (await load('guide')) as Guide
-        write(await renderGuide(readBuildFile(`guides/${request.name}.md`)))
-        flush()
-        return ExitCode.Done
+        return print(await renderGuide(readBuildFile(`guides/${request.name}.md`)))
       }
       case 'help as JSON': {
         const {describeProgram} = (await load('help-json')) as HelpJson
-        write(`${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`)
-        flush()
-        return ExitCode.Done
+        return print(
+          `${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`,
+        )
       }
       case 'help as Markdown': {
         const {renderMarkdownHelp} = (await load('help-llm')) as HelpLlm
-        write(renderMarkdownHelp(request.id, index, readBuildFile))
-        flush()
-        return ExitCode.Done
+        return print(renderMarkdownHelp(request.id, index, readBuildFile))
       }
       default:
         return await showHelp(request.id, index, request.kind === 'incomplete')
@@ -165,9 +162,13 @@ async function completeLine(argv: string[]): Promise<number> {
   return ExitCode.Done
 }
 
-function showVersion(argv: string[]): number {
-  const text = argv.some(isJson) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
-  write(`${text}\n`)
+function print(text: Text): number {
+  write(text)
   flush()
   return ExitCode.Done
+}
+
+function showVersion(argv: string[]): number {
+  const text = argv.some(isJson) ? JSON.stringify({version: VERSION}, null, 2) : `v${VERSION}`
+  return print(`${text}\n`)
 }

@@ -9,7 +9,7 @@ export abstract class DecodeCommand extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show the claims of a JWT or credentials file'
   static override description =
-    'Works offline, and checks the signature. An expired JWT is listed under "Validation Issues", and the exit code is still 0. Seeds, passwords and tokens are never shown.'
+    'Works offline, and checks the signature. An expired JWT is listed under "Validation Issues", and the exit code is still 0. Seeds are never shown, nor is the password or token in an authorization request.'
   static override examples = examples('alice.creds', 'alice.creds --json')
   static override args = {
     jwt: Args.string({

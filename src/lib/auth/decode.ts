@@ -38,6 +38,9 @@ const SHOWN: {[type in Type]: string[]} = {
 }
 const ALWAYS_SHOWN = ['type', 'version', 'tags', 'issuer_account']
 
+/** The other fields of `nats` depend on its type. */
+type AnyClaims = Claims<{[field: string]: unknown}>
+
 /** An authorization request has the login of the client in these fields. */
 const SECRET_FIELDS = ['pass', 'auth_token']
 
@@ -47,7 +50,7 @@ const SECRET_FIELDS = ['pass', 'auth_token']
  * @param where the name of the text in errors
  * @returns the claims as they were signed, and a function that renders them for people
  */
-export function decodeJwt(text: string, where: string): {claims: Claims; render: () => string} {
+export function decodeJwt(text: string, where: string): {claims: AnyClaims; render: () => string} {
   const {jwt, claims} = readJwt(text, where)
   const render = () => {
     try {
@@ -58,7 +61,7 @@ export function decodeJwt(text: string, where: string): {claims: Claims; render:
       throw new CliError(`${where}: the JWT has invalid claims`, {hint: '--json shows them', cause})
     }
   }
-  return {claims: hideSecrets(readOriginalClaims(jwt)) as Claims, render}
+  return {claims: hideSecrets(readOriginalClaims(jwt)) as AnyClaims, render}
 }
 
 function hideSecrets(value: unknown, field = ''): unknown {
