@@ -70,8 +70,6 @@ type Start = {
   /** The last global flag after the last name. */
   lastFlag?: string
   help: boolean
-  /** Whether the help was requested with --help-llm. */
-  isMarkdown?: boolean
   /** The words that follow. */
   rest: string[]
 }
@@ -109,10 +107,9 @@ export function interpret(argv: string[], index: Index): Request {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
 
-  const isMarkdown = start.isMarkdown || ownFlags.includes(HELP_LLM)
-  if (help || isMarkdown || ownFlags.includes('--help')) {
+  if (help || ownFlags.some(isHelpFlag)) {
     if ([...leading, ...ownFlags].some(isJson)) return {kind: 'help as JSON', id}
-    return {kind: isMarkdown ? 'help as Markdown' : 'help', id}
+    return {kind: argv.includes(HELP_LLM) ? 'help as Markdown' : 'help', id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
@@ -141,7 +138,7 @@ function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Reque
 function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
   let start: Start = {node: root, id: '', leading: [], help: false, rest: argv}
   for (;;) {
-    const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start, root)
+    const next = readHelp(start) ?? readFlag(start, globals) ?? readName(start)
     if (!next) return start
     start = next
   }
@@ -150,9 +147,7 @@ function readStart(argv: string[], root: Node, globals: GlobalFlags): Start {
 /** Reads `help`, `--help` or `--help-llm`. */
 function readHelp(start: Start): Start | undefined {
   const [word = '', ...rest] = start.rest
-  if (word === HELP_LLM) return {...start, help: true, isMarkdown: true, rest}
-
-  const isHelp = word === '--help' || word === '-h' || (word === 'help' && start.id === '')
+  const isHelp = isHelpFlag(word) || word === '-h' || (word === 'help' && start.id === '')
   return isHelp ? {...start, help: true, rest} : undefined
 }
 
@@ -182,7 +177,7 @@ function readFlag(start: Start, globals: GlobalFlags): Start | undefined {
 }
 
 /** Reads the name of a topic or command. */
-function readName(start: Start, root: Node): Start | undefined {
+function readName(start: Start): Start | undefined {
   const {node, id} = start
   const [word = '', ...rest] = start.rest
 
@@ -191,9 +186,8 @@ function readName(start: Start, root: Node): Start | undefined {
     return {...start, node: node.children.lookup!, id: 'errors:lookup'}
   }
 
-  // `nats auth jwt decode` is `nats jwt decode`.
-  const {jwt} = root.children
-  if (id === 'auth:jwt' && jwt) return readName({...start, node: jwt, id: 'jwt'}, root)
+  // `nats auth jwt decode` is `nats auth jwt`.
+  if (id === 'auth:jwt' && /^(decode|de|d)$/.test(word)) return {...start, rest}
 
   const name = own(node.names, word) ?? word
   const child = own(node.children, name)
@@ -201,6 +195,8 @@ function readName(start: Start, root: Node): Start | undefined {
     child && {...start, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
   )
 }
+
+const isHelpFlag = (word: string) => word === '--help' || word === HELP_LLM
 
 const isFlag = (word: string) => word.startsWith('-') && word !== '-'
 

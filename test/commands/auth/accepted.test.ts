@@ -56,6 +56,11 @@ test('users get credentials only from keys that their account still has', async 
   tool.change(accountFile, {signing_keys: keys}, tool.key(account.iss))
   tool.change(userFile, {issuer_account: account.sub}, signer)
 
+  const [listed = ''] = await run('auth account keys ls A')
+  const [roles, plain] = listed.split('\n\n')
+  expect(roles).not.toContain(signer.getPublicKey())
+  expect(plain).toContain(signer.getPublicKey())
+
   await run('auth user credential u.creds u A')
   expect(issuerOf(readFileSync(join(home, 'u.creds'), 'utf8'))).toBe(signer.getPublicKey())
   await run(
