@@ -10,6 +10,24 @@ export type PeerInfo = Json & {
   active?: Integer
   lag?: Integer
   peer?: string
+  /** The peer is joining or leaving, and is not a member of the RAFT group. Since 2.15. */
+  pending?: boolean
+}
+
+/** The target of a move, or of a change of the number of replicas. */
+export type DesiredCluster = Json & {
+  created?: string
+  name?: string
+  /** All target peers, including the leader. */
+  replicas?: (Json & {name: string; peer?: string; offline?: boolean})[] | null
+  /** What cancelling returns to. An evacuation has none, and cannot be cancelled. */
+  origin?: Json & {
+    replicas?: number
+    placement?: (Json & {cluster?: string; tags?: string[] | null; preferred?: string}) | null
+    retention?: string
+  }
+  /** The current step. `err` is a lasting fault. */
+  status?: Json & {description?: string; type?: string; err?: string}
 }
 
 /**
@@ -24,12 +42,35 @@ export type ClusterInfo = Json & {
   system_account?: boolean
   traffic_account?: string
   replicas?: PeerInfo[] | null
+  /** Only while replicas are moving. Since 2.15. */
+  desired?: DesiredCluster | null
 }
 
 export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
   (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter(
     (peer) => typeof peer?.name === 'string',
   )
+
+const listTargets = (cluster?: ClusterInfo | null) =>
+  (Array.isArray(cluster?.desired?.replicas) ? cluster.desired.replicas : []).filter(
+    (peer) => typeof peer?.name === 'string',
+  )
+
+/** `n1, n2 (offline)` */
+const targetNames = (cluster?: ClusterInfo | null): string =>
+  listTargets(cluster)
+    .map(({name, offline}) => (offline ? `${name} (offline)` : name))
+    .sort()
+    .join(', ')
+
+/** `moving to n1, n2: waiting for peers to catch up`. Undefined if nothing moves. */
+export function describeMove(cluster: ClusterInfo | null | undefined): string | undefined {
+  if (!cluster?.desired) return undefined
+
+  const {description, err} = cluster.desired.status ?? {}
+  const targets = targetNames(cluster)
+  return [targets ? `moving to ${targets}` : 'moving', description, err].filter(Boolean).join(': ')
+}
 
 /**
  * Renders the leader and the replicas; nothing without a cluster.
