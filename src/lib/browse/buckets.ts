@@ -17,15 +17,9 @@ import {age, bytes, dateTime, number, serverClock, span} from '../output/human.t
 import {join, type Text} from '../output/sanitize.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {byProblem, completeList, type ListSource, ListView} from './list.ts'
-import {findWorstProblem, getLeader, streamSource} from './streams.ts'
+import {describeState, findWorstProblem, getLeader, streamSource} from './streams.ts'
 import {readable, TextView} from './text.ts'
-import {
-  type BrowsePage,
-  createPage,
-  formatCommandLine,
-  type KeyAction,
-  problemCell,
-} from './view.ts'
+import {type BrowsePage, createPage, formatCommandLine, type KeyAction} from './view.ts'
 
 /** Maximum number of keys that are read. A filter with wildcards can select others. */
 const MAX_KEYS = 10_000
@@ -80,7 +74,7 @@ function bucketList(
       const leader = getLeader(info?.cluster)
 
       return {
-        cells: [bucket, ...figures, last, leader, problemCell(problem)],
+        cells: [bucket, ...figures, last, leader, describeState(problem, info?.cluster)],
         problem,
         open: () => open(bucket),
         actions: bucketActions(kind, bucket),

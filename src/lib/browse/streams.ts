@@ -6,7 +6,7 @@ import {renderConsumerInfo} from '../consumer/info.ts'
 import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
 import {createLintSetup} from '../diagnosis/lint/setup.ts'
 import {ifFound, type JetStreamApi} from '../jetstream/api.ts'
-import type {ClusterInfo} from '../jetstream/cluster-info.ts'
+import {type ClusterInfo, describeMove} from '../jetstream/cluster-info.ts'
 import {consumerProblems} from '../jetstream/consumer-health.ts'
 import {
   type ConsumerInfo,
@@ -208,6 +208,12 @@ function rates(): (name: string, count: Integer) => number | undefined {
 export const getLeader = (cluster: ClusterInfo | null | undefined): string =>
   cluster?.name ? (cluster.leader ?? 'none') : ''
 
+/** The text of the column Problem. Without a problem, it shows a move of replicas. */
+export const describeState = (
+  problem: Problem | undefined,
+  cluster: ClusterInfo | null | undefined,
+): string => problemCell(problem) || (describeMove(cluster) ?? '')
+
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
 export function findWorstProblem({info, consumers, problem}: Known): Problem | undefined {
   if (!info) return {severity: 'critical', evidence: problem ?? ''}
@@ -267,7 +273,7 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
         number(state.consumer_count),
         consumers.length > 0 ? number(largestLag(stream)) : '',
         getLeader(cluster),
-        problemCell(problem),
+        describeState(problem, cluster),
       ]
       return {cells, problem, open, actions: streamActions(info)}
     },
@@ -367,7 +373,7 @@ Press a to create one, or tab for the messages.`,
         perSecond(delivered(name, info.delivered?.consumer_seq ?? 0)),
         isPush(config) ? '' : number(info.num_waiting ?? 0),
         getLeader(cluster),
-        problemCell(problem),
+        describeState(problem, cluster),
       ]
 
       const actions = consumerActions(info)

@@ -1,6 +1,7 @@
 import {clusterRows} from '../jetstream/cluster-info.ts'
 import {hostRows, ifPositive, metadataRows} from '../jetstream/config/metadata.ts'
 import {type ConsumerConfig, type ConsumerInfo, isPush} from '../jetstream/consumers.ts'
+import {moveSection} from '../jetstream/move-section.ts'
 import {
   age,
   bytes,
@@ -22,6 +23,7 @@ export function renderConsumerInfo(info: ConsumerInfo): string {
       {title: 'Configuration', rows: configuration(info)},
       {title: 'Metadata', rows: metadataRows(config)},
       {title: 'Cluster Information', rows: clusterRows(cluster, 'Raft Group', serverClock(info))},
+      moveSection(info),
       {title: 'State', rows: state(info)},
     ].filter(({rows}) => rows.length > 0),
   )

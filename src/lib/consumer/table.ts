@@ -97,7 +97,7 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerRepo
       `${count(num_pending)}${share(num_pending, messages.get(stream_name))}`,
     'Ack Floor': ({ack_floor}) => count(ack_floor?.stream_seq ?? 0),
     'API Level': ({config}) => apiLevel(config),
-    Cluster: ({cluster}) => peerNames(cluster),
+    Cluster: (info) => peerNames(info.cluster, serverClock(info)),
     ...(problems && problemColumn),
   }
 
@@ -130,7 +130,7 @@ export function renderConsumerCsv(list: ConsumerInfo[]): string {
     info.num_pending ?? 0,
     info.ack_floor?.stream_seq ?? 0,
     apiLevel(info.config),
-    peerNames(info.cluster),
+    peerNames(info.cluster, serverClock(info)),
     describeProblems(info),
   ])
   return renderCsv(head.split(','), rows)

@@ -91,6 +91,13 @@ export const CHECKS = {
     'stream-check --unsynced',
     rules.laggingReplicas,
   ),
+  'stuck-moves': ofStreams('stuck-moves'),
+  moves: {
+    severity: 'warning',
+    title: 'Replicas that are moving',
+    more: 'nats stream report',
+    find: rules.movingReplicas,
+  } satisfies Check,
   full: ofStreams('full'),
   mirrors: ofStreams('mirrors'),
   'no-client': ofStreams('no-client'),
@@ -187,7 +194,7 @@ export type Diagnosis = {
 }
 
 /** Checks whose findings are advice, and no problem of a running system. */
-const ADVICE: CheckName[] = ['no-dead-letters']
+const ADVICE: CheckName[] = ['moves', 'no-dead-letters']
 
 /** @param advice the checks whose findings are only notes */
 export function diagnose(

@@ -3,10 +3,10 @@ import {isObject} from '../base/json.ts'
 import {quote} from '../base/text.ts'
 import {parseCount, parseDuration} from '../base/units.ts'
 import {count, Flags} from '../flags/flags.ts'
-import {listPeers} from '../jetstream/cluster-info.ts'
 import type {ConsumerInfo} from '../jetstream/consumers.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {counted, duration, isTime, number, serverClock} from '../output/human.ts'
+import {checkPeers} from './replicas.ts'
 import type {CheckLimits, CheckStatus, CheckVerdict, Follower, Measure} from './status.ts'
 import {
   checkFollowers,
@@ -82,14 +82,18 @@ function readThresholds<R extends Readers>(
   return {thresholds: thresholds as Thresholds<R>, problems}
 }
 
+const peerThresholds = (kind: string) => ({
+  'peer-expect': atCount(`Critical unless the ${kind} has this many replicas`),
+  'peer-lag-critical': atCount('Critical when a replica is this far behind'),
+  'peer-seen-critical': afterTime('Critical when a replica was last seen this long ago'),
+})
+
 export const STREAM_THRESHOLDS = {
   'lag-critical': atCount('Critical when the mirror or a source is this far behind'),
   'seen-critical': afterTime('Critical when the mirror or a source was last seen this long ago'),
   'min-sources': atCount('Critical with fewer sources'),
   'max-sources': atCount('Critical with more sources'),
-  'peer-expect': atCount('Critical unless the stream has this many replicas'),
-  'peer-lag-critical': atCount('Critical when a replica is this far behind'),
-  'peer-seen-critical': afterTime('Critical when a replica was last seen this long ago'),
+  ...peerThresholds('stream'),
   'msgs-warn': atCount('Warn at this many messages or fewer'),
   'msgs-critical': atCount('Critical at this many messages or fewer'),
   'subjects-warn': atCount('Warn at this many subjects or more'),
@@ -109,7 +113,7 @@ export function monitorStream(info: StreamInfo, given: StreamThresholds = {}): C
   return merged([
     {statuses: problems, measures: []},
     checkContent(info, thresholds),
-    checkPeers(info, thresholds),
+    checkPeers('stream', info, thresholds),
     checkSources(info, thresholds),
   ])
 }
@@ -150,44 +154,6 @@ function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
   const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
   return [{level: 'unknown', text}]
-}
-
-function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
-  const {
-    'peer-expect': expected,
-    'peer-lag-critical': lag,
-    'peer-seen-critical': silence,
-  } = thresholds
-  if (!expected && !lag && !silence) return {statuses: [], measures: []}
-  if (!cluster?.name) {
-    return {statuses: [demand(false, 'the stream is not clustered')], measures: []}
-  }
-
-  const replicas = listPeers(cluster)
-  const size = replicas.length + (cluster.leader ? 1 : 0)
-  const {statuses, lagged, inactive} = checkFollowers('replica', replicas.map(readFollower), {
-    lag,
-    silence,
-  })
-
-  return {
-    statuses: [
-      ...(cluster.leader ? [] : [demand(false, 'there is no leader')]),
-      ...(expected ? [expectCount(size, 'peer', expected, expected)] : []),
-      ...statuses,
-    ],
-    measures: [
-      {
-        name: 'peers',
-        value: size,
-        warn: expected,
-        critical: expected,
-        help: 'Servers that keep the stream',
-      },
-      {name: 'peer_lagged', value: lagged, help: 'Replicas that are too many operations behind'},
-      {name: 'peer_inactive', value: inactive, help: 'Replicas that were not seen for too long'},
-    ],
-  }
 }
 
 function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
@@ -268,6 +234,7 @@ export const CONSUMER_THRESHOLDS = {
   'last-delivery-critical': afterTime('Critical when nothing was delivered for this long'),
   'last-ack-critical': afterTime('Critical when nothing was acknowledged for this long'),
   'redelivery-critical': atLimit('Critical at this many redelivered messages'),
+  ...peerThresholds('consumer'),
   pinned: {
     ...SWITCH,
     flag: Flags.boolean({summary: 'Critical when a priority group has no pinned client'}),
@@ -289,6 +256,7 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
   }))
 
   const now = serverClock(info)
+  const peers = checkPeers('consumer', info, thresholds)
   return {
     statuses: [
       ...problems,
@@ -308,8 +276,9 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
         thresholds['last-ack-critical'],
       ),
       ...(thresholds.pinned ? checkPinned(info) : []),
+      ...peers.statuses,
     ],
-    measures: counts.map(({title: _, ...measure}) => measure),
+    measures: [...counts.map(({title: _, ...measure}) => measure), ...peers.measures],
   }
 }
 

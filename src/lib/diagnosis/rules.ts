@@ -1,7 +1,7 @@
-import {MAX_LAG} from '../jetstream/cluster-info.ts'
+import {describeMove, isMoveProgressing, MAX_LAG} from '../jetstream/cluster-info.ts'
 import {limitReports, unrecorded} from '../jetstream/dead-letters.ts'
 import type {Violation} from '../output/findings.ts'
-import {bytes, counted, duration} from '../output/human.ts'
+import {bytes, counted, duration, serverClock} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {
   describeCertificate,
@@ -250,6 +250,18 @@ export const laggingReplicas = ({streams}: System): Violation[] =>
       object: formatStreamTitle(stream),
       evidence: `${name} is ${lag}`,
     }))
+  })
+
+/** Reports moves that are not stuck. Consumers are left out while they move with their stream. */
+export const movingReplicas = ({streams}: System): Violation[] =>
+  streams.flatMap((stream) => {
+    const groups = stream.info?.cluster?.desired
+      ? [{object: formatStreamTitle(stream), info: stream.info}]
+      : [...stream.consumers].map(([name, info]) => ({object: consumerTitle(stream, name), info}))
+
+    return groups
+      .filter(({info}) => isMoveProgressing(info.cluster, serverClock(info)))
+      .map(({object, info}) => ({object, evidence: describeMove(info.cluster) ?? ''}))
   })
 
 export const waitingRequests = (system: System): Violation[] =>

@@ -61,7 +61,7 @@ export const GROUP = {
   cluster_size: 0,
   pending: 0,
   pending_requests: 0,
-  replicas: [{name: '', current: false, offline: false, active: 0, lag: 0}],
+  replicas: [{name: '', current: false, offline: false, pending: false, active: 0, lag: 0}],
 }
 
 const VARIABLES = {

@@ -2,10 +2,12 @@ import {allInOrder} from '../base/concurrent.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import type {Json} from '../jetstream/api.ts'
+import {isJoining, isMoveProgressing} from '../jetstream/cluster-info.ts'
 import {type ConsumerInfo, readConsumer} from '../jetstream/consumers.ts'
 import {effectOfLimits} from '../jetstream/stream-health.ts'
 import {readStreamInfo, type StreamInfo} from '../jetstream/streams.ts'
 import type {Violation} from '../output/findings.ts'
+import {serverClock} from '../output/human.ts'
 import type {Answer, Fault, ServerInfo} from '../system/answer.ts'
 import {conform, conformEach} from '../system/conform.ts'
 import type {Question} from '../system/servers.ts'
@@ -76,7 +78,13 @@ export type System = {
 export type AskServers = (question: Question, read: (answer: Answer) => void) => Promise<Fault[]>
 
 const ROUTES = {routes: [{remote_id: '', remote_name: '', ip: ''}]}
-const HEALTH = {status: '', status_code: 0, error: '', errors: [{error: ''}]}
+const HEALTH = {
+  status: '',
+  status_code: 0,
+  error: '',
+  errors: [{account: '', stream: '', error: ''}],
+}
+type Health = typeof HEALTH & {server: string}
 const MEMBERSHIP = {name: '', leader: ''}
 const STREAM = {
   name: '',
@@ -90,7 +98,7 @@ const ACCOUNTS = [{id: '', name: '', ...USAGE, stream_detail: [STREAM]}]
 /** Asks all questions at the same time, and keeps only the facts that the rules need. */
 export async function readSystem(ask: AskServers): Promise<System> {
   const servers: ServerFacts[] = []
-  const unhealthy: System['unhealthy'] = []
+  const health: Health[] = []
   const routes: System['routes'] = new Map()
   const gateways: System['gateways'] = new Map()
   const streams = new Map<string, SystemStream>()
@@ -113,15 +121,7 @@ export async function readSystem(ask: AskServers): Promise<System> {
       )
     }),
     ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
-      const {status, status_code: code, error, errors} = conform(data, HEALTH)
-      const reasons = [error, ...errors.map((item) => item.error)].filter(Boolean)
-      if (status !== 'ok') {
-        unhealthy.push({
-          server: server.name,
-          status: `${code ? `${code} - ` : ''}${status}`,
-          reasons,
-        })
-      }
+      health.push({server: server.name, ...conform(data, HEALTH)})
     }),
     ask(
       {kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}},
@@ -174,11 +174,31 @@ export async function readSystem(ask: AskServers): Promise<System> {
     faults,
     routes,
     gateways,
-    unhealthy,
+    unhealthy: findUnhealthy(health, [...streams.values()]),
     meta,
     streams: [...streams.values()],
     accounts: [...accounts.values()],
   }
+}
+
+/** A server calls itself unhealthy while a move copies a stream to it, which is no fault. */
+function findUnhealthy(answers: Health[], streams: SystemStream[]): System['unhealthy'] {
+  const moving = streams.filter(({info, consumers}) =>
+    [info, ...consumers.values()].some(
+      (group) => group && isMoveProgressing(group.cluster, serverClock(group)),
+    ),
+  )
+  const isCatchingUp = ({account, stream, error}: Health['errors'][number]) =>
+    error.includes('is not current') &&
+    moving.some((other) => other.name === stream && other.account === account)
+
+  return answers.flatMap(({server, status, status_code: code, error, errors}) => {
+    const faults = errors.filter((item) => !isCatchingUp(item))
+    const reasons = [error, ...faults.map((item) => item.error)].filter(Boolean)
+    const isOnlyCatchingUp = errors.length > 0 && reasons.length === 0 && faults.length === 0
+    if (status === 'ok' || isOnlyCatchingUp) return []
+    return [{server, status: `${code ? `${code} - ` : ''}${status}`, reasons}]
+  })
 }
 
 function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
@@ -191,19 +211,20 @@ function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
 const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})
 
 /** Only the leader of a group knows the state of the other members. */
-function addMember(
-  group: RaftGroup,
-  name: string,
-  {leader, cluster_size, replicas}: typeof GROUP,
-): void {
+function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void {
+  const {leader, cluster_size} = cluster
   group.members.push({name, leader})
   if (leader === name) group.leader = name
   else if (group.leader) return
+
+  // Pending peers do not count for the quorum.
+  const replicas = cluster.replicas.filter(({pending}) => !pending)
 
   // Without a leader, each member lists itself as well.
   group.size = cluster_size || new Set([name, ...replicas.map((peer) => peer.name)]).size
   group.peers = replicas.map((peer) => {
     const follower = readFollower(peer)
+    if (isJoining(peer, cluster)) return {...follower, lag: 0, isOnline: true}
     return {
       ...follower,
       lag: peer.current ? 0 : follower.lag,

@@ -57,7 +57,7 @@ const listTargets = (cluster?: ClusterInfo | null) =>
   )
 
 /** `n1, n2 (offline)` */
-const targetNames = (cluster?: ClusterInfo | null): string =>
+export const targetNames = (cluster?: ClusterInfo | null): string =>
   listTargets(cluster)
     .map(({name, offline}) => (offline ? `${name} (offline)` : name))
     .sort()
@@ -71,6 +71,75 @@ export function describeMove(cluster: ClusterInfo | null | undefined): string | 
   const targets = targetNames(cluster)
   return [targets ? `moving to ${targets}` : 'moving', description, err].filter(Boolean).join(': ')
 }
+
+/** After this time without contact, a peer is not just busy. */
+const SILENT_MS = 10_000
+
+/** For a replica that was never seen, servers return 0 or the largest duration. */
+const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < 1e17
+const isSilent = (peer: PeerInfo) => wasSeen(peer) && Number(peer.active) / 1e6 >= SILENT_MS
+
+function isLeaving({name}: PeerInfo, cluster: ClusterInfo): boolean {
+  const targets = listTargets(cluster)
+  return targets.length > 0 && !targets.some((target) => target.name === name)
+}
+
+/**
+ * Whether a move explains why a peer is not up to date. Servers do not say which members are new,
+ * so this holds for each target that is behind, unless it has stopped answering.
+ */
+export function isJoining(peer: PeerInfo, cluster: ClusterInfo): boolean {
+  if (isLeaving(peer, cluster)) return false
+  if (peer.pending) return true
+  if (!cluster.desired || peer.offline || isSilent(peer)) return false
+  return !peer.current || (peer.lag ?? 0) > 0
+}
+
+/** Whether a peer is only out of date because it joins or has left the group. */
+export const isInTransition = (peer: PeerInfo, cluster: ClusterInfo): boolean =>
+  Boolean(peer.pending) || isJoining(peer, cluster)
+
+/** Why a move cannot go on. Its age alone says nothing, because copying can take hours. */
+function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
+  const {status, created} = cluster.desired ?? {}
+  if (status?.err) return status.err
+
+  const peers = listPeers(cluster).filter((peer) => !isLeaving(peer, cluster))
+  const offline = [...listTargets(cluster), ...peers].find((peer) => peer.offline)
+  if (offline) return `${offline.name} is offline`
+
+  // Each move begins with peers that were never seen, and waits briefly for a quorum.
+  if (!isTime(created) || now - Date.parse(created) < SILENT_MS) return undefined
+  if (status?.type === 'quorum' || status?.type === 'unavailable') {
+    return status.description || status.type
+  }
+
+  // Only the leader is in contact with the peers.
+  if (!cluster.leader) return undefined
+  const silent = peers.find((peer) => isSilent(peer) || !(peer.pending || wasSeen(peer)))
+  return silent && `${silent.name} does not answer`
+}
+
+/**
+ * `is stuck moving to n1, n2: n2 is offline`. Undefined if nothing moves, or the move goes on.
+ *
+ * @param now the time of the server, in milliseconds
+ */
+export function stuckMoveWarning(
+  cluster: ClusterInfo | null | undefined,
+  now: number,
+): string | undefined {
+  const obstacle = cluster?.desired && findObstacle(cluster, now)
+  if (!obstacle) return undefined
+
+  const targets = listTargets(cluster).map(({name}) => name)
+  const where = targets.length > 0 ? ` to ${targets.sort().join(', ')}` : ''
+  return `is stuck moving${where}: ${obstacle}`
+}
+
+/** Whether replicas are moving, and nothing holds them up. */
+export const isMoveProgressing = (cluster: ClusterInfo | null | undefined, now: number): boolean =>
+  Boolean(cluster?.desired) && !stuckMoveWarning(cluster, now)
 
 /**
  * Renders the leader and the replicas; nothing without a cluster.
@@ -90,8 +159,25 @@ export function clusterRows(
     ['Name', cluster.name],
     [group, cluster.raft_group || undefined],
     ['Leader', cluster.leader ? `${cluster.leader}${since}` : 'none'],
-    ...listPeers(cluster).map((peer): Row => ['Replica', peerState(peer)]),
+    ...listPeers(cluster).map((peer): Row => ['Replica', describeReplica(peer, cluster)]),
   ]
+}
+
+/** Like `peerState`, but `N2, joining (pending)` for a peer that a move adds or removes. */
+function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
+  const leaves = isLeaving(peer, cluster)
+  if (!isInTransition(peer, cluster)) return `${peerState(peer)}${leaves ? ', leaving' : ''}`
+
+  const {name, pending, offline, lag = 0} = peer
+  const transition = leaves ? 'leaving' : 'joining'
+  const words = [
+    name,
+    pending ? `${transition} (pending)` : 'catching up',
+    offline && 'OFFLINE',
+    wasSeen(peer) && seen(peer),
+    lag > 0 && behind(lag),
+  ]
+  return words.filter(Boolean).join(', ')
 }
 
 /** `N2, outdated, OFFLINE, seen 5.00s ago` */
@@ -107,22 +193,28 @@ export function peerState(peer: PeerInfo): string {
   return words.filter(Boolean).join(', ')
 }
 
-/** For a replica that was never seen, servers return the largest duration. */
-const seen = ({active = 0}: PeerInfo) =>
-  active > 0 && active < 1e17 ? `seen ${span(active)} ago` : 'not seen'
+const seen = (peer: PeerInfo) => (wasSeen(peer) ? `seen ${span(peer.active ?? 0)} ago` : 'not seen')
 const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 
 /**
  * Renders the servers for a table: `n1*, n2, n3!`. The leader has a star, offline and outdated
- * replicas an exclamation mark.
+ * replicas an exclamation mark, and joining ones a plus sign.
+ *
+ * @param now the time of the server, in milliseconds
  */
-export function peerNames(cluster: ClusterInfo | null | undefined): string {
+export function peerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
-  const peers = listPeers(cluster).map(
-    ({name, current, offline}) => `${name}${offline || current === false ? '!' : ''}`,
-  )
-  return `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
+  const peers = listPeers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)
+  const names = `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
+  if (!cluster.desired) return names
+  return `${names} (${stuckMoveWarning(cluster, now) ? 'stuck moving' : 'moving'})`
+}
+
+function markPeer(peer: PeerInfo, cluster: ClusterInfo): string {
+  if (peer.offline) return '!'
+  if (isJoining(peer, cluster)) return '+'
+  return peer.current === false ? '!' : ''
 }
 
 /** A smaller lag, in operations, is normal for the replicas of a busy stream. */
@@ -137,7 +229,7 @@ export function replicaWarnings(cluster: ClusterInfo | null | undefined): string
     const {name, current, offline, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
     if (offline) return [`has an offline replica: ${name}, ${seen(peer)}`]
-    if (isKeepingUp) return []
+    if (isKeepingUp || isInTransition(peer, cluster)) return []
     if (current === false) {
       return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]
     }

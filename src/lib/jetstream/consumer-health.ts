@@ -19,7 +19,7 @@ const SILENCE_MS = 60_000
 
 /** Finds problems in the state of a consumer. */
 export const consumerProblems = (info: ConsumerInfo): HealthProblem[] => [
-  ...clusterProblems(info.cluster),
+  ...clusterProblems(info),
   ...(info.paused
     ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
     : []),

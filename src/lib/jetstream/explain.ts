@@ -1,10 +1,14 @@
+import {allInOrder} from '../base/concurrent.ts'
 import {nearest} from '../base/flag-words.ts'
 import {within} from '../base/timer.ts'
+import {counted} from '../output/human.ts'
 import {ApiError, findRefusedRequest, type JetStreamApi} from './api.ts'
-import {streamNames} from './streams.ts'
+import {accountInfo, listTiers} from './requirements.ts'
+import {streamInfo, streamNames} from './streams.ts'
 
 const CONSUMER_NOT_FOUND = 10014
 const CONSUMER_OFFLINE = 10119
+const CONSUMER_LIMIT = 10026
 const STREAM_NOT_FOUND = 10059
 const STREAM_OFFLINE = 10118
 const SUBJECTS_OVERLAP = 10065
@@ -53,6 +57,10 @@ export async function explain(error: unknown): Promise<void> {
       error.hint = stillDeletable(`consumer rm ${stream} ${consumer}`)
       break
     }
+    case CONSUMER_LIMIT: {
+      error.hint ??= (await inTime(findConsumerLimit(api, stream))) ?? ANY_CONSUMER_LIMIT
+      break
+    }
     case SUBJECTS_OVERLAP:
       add(error, await inTime(findSubjectOwner(api, stream, payload)))
   }
@@ -73,6 +81,25 @@ function didYouMean(name: string, names: string[] = []): string | undefined {
   const near =
     names.find((other) => other.toLowerCase() === name.toLowerCase()) ?? nearest(name, names)
   return near && `did you mean ${near}?`
+}
+
+const ANY_CONSUMER_LIMIT =
+  'the limit is that of the stream or the account; without one, servers since 2.15 allow 1,000 consumers per stream'
+
+/** Names the limit that was reached. The server's default is not in the info of a stream. */
+async function findConsumerLimit(api: JetStreamApi, stream: string): Promise<string> {
+  const [{config, state}, account] = await allInOrder([streamInfo(api, stream), accountInfo(api)])
+  const tier = new Map(listTiers(account)).get(`R${config.num_replicas}`) ?? account
+  const ofAccount = tier.limits?.max_consumers ?? 0
+  const ofStream = config.max_consumers ?? 0
+
+  if (ofAccount > 0 && (ofStream <= 0 || ofAccount < ofStream)) {
+    return `the account allows ${counted(ofAccount, 'consumer')} per stream: see nats account info`
+  }
+  if (ofStream > 0)
+    return `stream ${stream} allows ${counted(ofStream, 'consumer')} (max_consumers)`
+
+  return `stream ${stream} has ${counted(state.consumer_count, 'consumer')} and no limit of its own, so the server's applies (1,000 by default): raise it with nats stream edit ${stream} --max-consumers N, or with default_max_consumers in the server's JetStream limits`
 }
 
 /** The first subject of a new configuration that another stream stores. */

@@ -1,5 +1,6 @@
 import type {Problem} from '../output/findings.ts'
-import {type ClusterInfo, leaderWarning, replicaWarnings} from './cluster-info.ts'
+import {serverClock} from '../output/human.ts'
+import {type ClusterInfo, leaderWarning, replicaWarnings, stuckMoveWarning} from './cluster-info.ts'
 
 /**
  * Problems in the state of streams and consumers, by the names of their checks in `lint` and
@@ -13,6 +14,7 @@ export type HealthCheck =
   | 'full'
   | 'mirrors'
   | 'lagging-replicas'
+  | 'stuck-moves'
   | 'no-client'
   | 'redelivered'
   | 'paused'
@@ -33,10 +35,16 @@ export const warning = (check: HealthCheck, evidence: string): HealthProblem => 
 })
 
 /** Problems of the servers that replicate a stream or consumer. */
-export function clusterProblems(cluster: ClusterInfo | null | undefined): HealthProblem[] {
+export function clusterProblems(info: {
+  cluster?: ClusterInfo | null
+  ts?: string
+}): HealthProblem[] {
+  const {cluster} = info
+  const stuck = stuckMoveWarning(cluster, serverClock(info))
   const leaderless = leaderWarning(cluster)
   return [
     ...(leaderless ? [critical('leader', leaderless)] : []),
+    ...(stuck ? [warning('stuck-moves', stuck)] : []),
     ...replicaWarnings(cluster).map((evidence) => warning('lagging-replicas', evidence)),
   ]
 }

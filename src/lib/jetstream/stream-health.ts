@@ -13,7 +13,7 @@ const STALLED_MS = 30_000
 
 /** Finds present and imminent problems of a stream. */
 export const streamProblems = (info: StreamInfo): HealthProblem[] => [
-  ...clusterProblems(info.cluster),
+  ...clusterProblems(info),
   ...withoutConsumer(info),
   ...nearLimits(info),
   ...replication(info),

@@ -18,6 +18,7 @@ import {checkBucket, KV, toBucketName, toStreamName} from '../jetstream/bucket/k
 import {clusterSection, headline} from '../jetstream/bucket/render.ts'
 import {ifPositive, limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
 import {defaultWindow, newStream} from '../jetstream/config/stream-fields.ts'
+import {moveSection} from '../jetstream/move-section.ts'
 import type {SourceState, StreamConfig, StreamInfo, StreamSource} from '../jetstream/streams.ts'
 import {bytes, number, span} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
@@ -173,6 +174,7 @@ export function renderKvInfo(info: StreamInfo): string {
         ),
       },
       clusterSection(info),
+      moveSection(info, info.config),
     ].filter(({rows}) => rows.length > 0),
   )
 }

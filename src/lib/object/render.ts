@@ -1,6 +1,7 @@
 import {OBJECT, toBucketName} from '../jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '../jetstream/bucket/render.ts'
 import {limit, metadataRows, placementRows} from '../jetstream/config/metadata.ts'
+import {moveSection} from '../jetstream/move-section.ts'
 import type {StreamInfo} from '../jetstream/streams.ts'
 import {bytes, dateTime, number, span} from '../output/human.ts'
 import {type Row, renderRecord} from '../output/record.ts'
@@ -50,9 +51,11 @@ type Counts = {objects: number; deleted: number; orphans: Orphan[]}
 export function renderObjectStoreInfo(info: StreamInfo, counts?: Counts): string {
   return renderRecord(
     headline(OBJECT, info),
-    [{title: 'Configuration', rows: configuration(info, counts)}, clusterSection(info)].filter(
-      ({rows}) => rows.length > 0,
-    ),
+    [
+      {title: 'Configuration', rows: configuration(info, counts)},
+      clusterSection(info),
+      moveSection(info, info.config),
+    ].filter(({rows}) => rows.length > 0),
   )
 }
 

@@ -16,6 +16,7 @@ const META = {
   ...texts('name', 'leader', 'peer'),
   cluster_size: 0,
   quorum_needed: 0,
+  rescue: false,
   ...integers('pending'),
   replicas: [
     {...texts('name', 'peer'), current: false, offline: false, ...integers('active', 'lag')},
@@ -46,7 +47,15 @@ export type JetStreamUsage = {
   api_errors: Integer
   /** Operations of the meta group that are not applied yet. */
   pending: Integer
+  /** Servers that the meta group needs, according to this one; 0 outside a cluster. */
+  quorum: number
+  /** Whether a rescue has lowered the quorum. */
+  rescuing: boolean
 }
+
+/** Servers before 2.15 do not report the quorum, which is always the majority there. */
+const readQuorum = ({quorum_needed: needed, cluster_size: size}: typeof META): number =>
+  needed || (size > 0 ? Math.floor(size / 2) + 1 : 0)
 
 function readUsage(
   {name, cluster, domain}: ServerInfo,
@@ -84,6 +93,8 @@ function readUsage(
     api_total: api.total,
     api_errors: api.errors,
     pending: meta.pending,
+    quorum: readQuorum(meta),
+    rescuing: meta.rescue,
   }
 }
 
@@ -142,7 +153,7 @@ function readMetaState(meta: typeof META, server: string): MetaState {
 
   const peers = [self, ...replicas].sort((a, b) => (a.name < b.name ? -1 : 1))
   const isLeader = leader === server
-  const quorum = meta.quorum_needed || Math.floor(size / 2) + 1
+  const quorum = readQuorum(meta)
   return {
     cluster: isLeader ? meta.name : '',
     leader,
@@ -230,8 +241,11 @@ export function usageTable(
     api_total: 'API Req',
     api_errors: 'API Err',
     pending: 'Pending',
+    quorum: 'Quorum Sz',
+    rescuing: 'Rescuing',
   }
 
+  const isRescuing = all.some(({rescuing}) => rescuing)
   return reportTable(
     `JetStream Summary${account === undefined ? '' : ` for Account ${account}`}`,
     columns,
@@ -245,7 +259,10 @@ export function usageTable(
         all.every((server) => !server[field]),
       ),
       shorten: ['server', 'cluster'],
-      drop: ['memory', 'api_errors', 'pending', 'cluster', 'bytes', 'api_total'],
+      drop: [
+        ...(isRescuing ? [] : (['rescuing', 'quorum'] as const)),
+        ...(['memory', 'api_errors', 'pending', 'cluster', 'bytes', 'api_total'] as const),
+      ],
     },
   )
 }

@@ -8,6 +8,7 @@ import {
   metadataRows,
   placementRows,
 } from '../jetstream/config/metadata.ts'
+import {moveSection} from '../jetstream/move-section.ts'
 import {
   isNamed,
   type SourceState,
@@ -53,6 +54,7 @@ export function renderStreamInfo(info: StreamInfo): string {
         title: 'Cluster Information',
         rows: clusterRows(cluster, 'Cluster Group', serverClock(info)),
       },
+      moveSection(info, config),
       {title: 'Mirror Information', rows: mirror ? sourceState(mirror) : []},
       {title: 'Source Information', rows: sourceStates(sources ?? [])},
       {title: 'State', rows: state(info)},

@@ -28,7 +28,7 @@ export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): 
 /** @param raw render exact numbers without units */
 export function renderReport(streams: StreamInfo[], raw: boolean): Span {
   const [count, size] = raw ? [String, String] : [number, bytes]
-  const rows = streams.map(({config, state, cluster}) => [
+  const rows = streams.map(({config, state, cluster, ts}) => [
     config.name,
     config.storage === 'memory' ? 'Memory' : 'File',
     placement(config.placement),
@@ -38,7 +38,7 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
     count(state.lost?.msgs?.length ?? 0),
     count(state.num_deleted ?? 0),
     apiLevel(config),
-    peerNames(cluster),
+    peerNames(cluster, serverClock({ts})),
   ])
 
   const head =
@@ -51,7 +51,7 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
 
 /** The columns of `renderReport`, with exact numbers. */
 export function renderReportCsv(streams: StreamInfo[]): string {
-  const rows = streams.map(({config, state, cluster}) => [
+  const rows = streams.map(({config, state, cluster, ts}) => [
     config.name,
     config.storage ?? 'file',
     placement(config.placement),
@@ -61,7 +61,7 @@ export function renderReportCsv(streams: StreamInfo[]): string {
     state.lost?.msgs?.length ?? 0,
     state.num_deleted ?? 0,
     apiLevel(config),
-    peerNames(cluster),
+    peerNames(cluster, serverClock({ts})),
   ])
   return renderCsv(
     'stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','),

@@ -6,7 +6,7 @@ export default class ServerCheckConsumer extends createCheckCommand(consumer) {
   readonly impact = 'reads'
   static override summary = 'Check a consumer'
   static override description =
-    'Checks pending messages, acknowledgements and the last delivery. Thresholds can also be set in the metadata of the consumer, for example `io.nats.monitor.unprocessed-critical`; flags override them.'
+    'Checks pending messages, acknowledgements, the last delivery and replicas. Thresholds can also be set in the metadata of the consumer, for example `io.nats.monitor.unprocessed-critical`; flags override them.'
   static override examples = examples(
     '--stream ORDERS --consumer DISPATCH --unprocessed-critical 100k --last-delivery-critical 1h',
   )

@@ -1,10 +1,15 @@
 import {type Integer, readInteger} from '../../base/integers.ts'
 import {count, duration, Flags, withFallbacks} from '../../flags/flags.ts'
-import {listPeers} from '../../jetstream/cluster-info.ts'
+import {
+  isJoining,
+  isMoveProgressing,
+  listPeers,
+  stuckMoveWarning,
+} from '../../jetstream/cluster-info.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../jetstream/requirements.ts'
 import {listReachableStreams, listStreams, type StreamInfo} from '../../jetstream/streams.ts'
-import {bytes, counted, number} from '../../output/human.ts'
+import {bytes, counted, number, serverClock} from '../../output/human.ts'
 import type {CheckLimits, CheckVerdict} from '../status.ts'
 import {
   alertFlags,
@@ -177,9 +182,20 @@ export function checkReplicas(
   const clustered = listing.items.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)
-  const followers = ({cluster}: StreamInfo) => listPeers(cluster).map(readFollower)
+  const followers = ({cluster}: StreamInfo) =>
+    listPeers(cluster)
+      .filter(({pending}) => !pending)
+      .map(readFollower)
   const streamsOver = (limit: 'lag' | 'silence') =>
     named((stream) => followers(stream).some((follower) => isOver(follower[limit], limits[limit])))
+  // Servers report no lag for a pending replica, which may have no messages yet.
+  const incomplete = named(
+    ({cluster}) =>
+      limits.lag > 0 &&
+      listPeers(cluster).some((peer) => peer.pending && isJoining(peer, cluster ?? {})),
+  )
+  const stuck = named((stream) => Boolean(stuckMoveWarning(stream.cluster, serverClock(stream))))
+  const moving = named((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
 
   const wrong = {
     'without a leader': [
@@ -189,8 +205,9 @@ export function checkReplicas(
     'with too few replicas': named(
       ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
     ),
-    'with a replica that is behind': streamsOver('lag'),
+    'with a replica that is behind': [...new Set([...streamsOver('lag'), ...incomplete])],
     'with a replica that is silent': streamsOver('silence'),
+    'with a move that is stuck': stuck,
   }
 
   const failing = new Set(Object.values(wrong).flat())
@@ -199,12 +216,16 @@ export function checkReplicas(
     ({length}) => length,
   )
 
+  const describe = (isMet: boolean, how: string, names: string[]) =>
+    names.length > 0
+      ? [demand(isMet, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
+      : []
+
   return {
-    statuses: Object.entries(wrong).flatMap(([how, names]) =>
-      names.length > 0
-        ? [demand(false, `${counted(names.length, 'stream')} ${how}: ${formatNames(names)}`)]
-        : [],
-    ),
+    statuses: [
+      ...Object.entries(wrong).flatMap(([how, names]) => describe(false, how, names)),
+      ...describe(true, 'moving', moving),
+    ],
     measures: [
       {name: 'replicas_ok', value: all - failing.size, help: 'Streams with healthy replicas'},
       {name: 'replicas_no_leader', value: leaderless, help: 'Streams without a leader'},

@@ -11,12 +11,14 @@ import {streamInfo} from '../../jetstream/streams.ts'
 import {checkSubject} from '../../message/subject.ts'
 import {counted, duration, serverClock} from '../../output/human.ts'
 import {consumerFlags, monitorConsumer, monitorStream, streamFlags} from '../monitor.ts'
+import {checkMove} from '../replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
   compare,
   countLimit,
   demand,
+  merged,
   readLimits,
   seconds,
   time,
@@ -33,12 +35,13 @@ export const stream = defineCheck({
   prepare(options) {
     const {stream: name} = options
     checkName('stream', name)
-    return ready(name, async (target) =>
-      monitorStream(
-        await explainFailure('could not load info', streamInfo(await target.jetstream(), name)),
-        options,
-      ),
-    )
+    return ready(name, async (target) => {
+      const info = await explainFailure(
+        'could not load info',
+        streamInfo(await target.jetstream(), name),
+      )
+      return merged([monitorStream(info, options), checkMove(info)])
+    })
   },
 })
 
@@ -57,15 +60,13 @@ export const consumer = defineCheck({
     const {stream, consumer: name} = options
     checkName('stream', stream)
     checkName('consumer', name)
-    return ready(`${stream}_${name}`, async (target) =>
-      monitorConsumer(
-        await explainFailure(
-          'could not load info',
-          consumerInfo(await target.jetstream(), stream, name),
-        ),
-        options,
-      ),
-    )
+    return ready(`${stream}_${name}`, async (target) => {
+      const info = await explainFailure(
+        'could not load info',
+        consumerInfo(await target.jetstream(), stream, name),
+      )
+      return merged([monitorConsumer(info, options), checkMove(info)])
+    })
   },
 })
 

@@ -61,6 +61,12 @@ export const STATE_RULES = {
     'Replicas that are offline or behind',
     'If more servers fail, the stream or consumer stops.',
   ),
+  'stuck-moves': ofState(
+    'stuck-moves',
+    'warning',
+    'Moves of replicas that are stuck',
+    'They wait for a server that does not answer, or have failed. Start the server, or cancel the move.',
+  ),
   'no-client': ofState(
     'no-client',
     'warning',
