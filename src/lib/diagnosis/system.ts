@@ -195,7 +195,7 @@ function findUnhealthy(answers: Health[], streams: SystemStream[]): System['unhe
   return answers.flatMap(({server, status, status_code: code, error, errors}) => {
     const faults = errors.filter((item) => !isCatchingUp(item))
     const reasons = [error, ...faults.map((item) => item.error)].filter(Boolean)
-    const isOnlyCatchingUp = errors.length > 0 && reasons.length === 0 && faults.length === 0
+    const isOnlyCatchingUp = !error && errors.length > 0 && faults.length === 0
     if (status === 'ok' || isOnlyCatchingUp) return []
     return [{server, status: `${code ? `${code} - ` : ''}${status}`, reasons}]
   })

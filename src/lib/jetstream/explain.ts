@@ -96,8 +96,9 @@ async function findConsumerLimit(api: JetStreamApi, stream: string): Promise<str
   if (ofAccount > 0 && (ofStream <= 0 || ofAccount < ofStream)) {
     return `the account allows ${counted(ofAccount, 'consumer')} per stream: see nats account info`
   }
-  if (ofStream > 0)
+  if (ofStream > 0) {
     return `stream ${stream} allows ${counted(ofStream, 'consumer')} (max_consumers)`
+  }
 
   return `stream ${stream} has ${counted(state.consumer_count, 'consumer')} and no limit of its own, so the server's applies (1,000 by default): raise it with nats stream edit ${stream} --max-consumers N, or with default_max_consumers in the server's JetStream limits`
 }

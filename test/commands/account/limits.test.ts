@@ -22,7 +22,8 @@ test('commands report the limits of an account', async () => {
   expect(await nats('consumer add FULL TWO --pull --defaults')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining(
-      'nats: error: Consumer creation failed: maximum consumers limit reached (10026)',
+      'nats: error: Consumer creation failed: maximum consumers limit reached (10026)\n' +
+        'nats: hint: the account allows 1 consumer per stream',
     ),
   })
 

@@ -4,8 +4,8 @@ import {findProblems, RULES, type StreamRule} from '../../../src/lib/diagnosis/l
 import {
   CONSUMER,
   createLintSetup,
-  type LintViolation,
   type LintSetup,
+  type LintViolation,
   STREAM,
 } from '../../../src/lib/diagnosis/lint/setup.ts'
 import type {StreamInfo} from '../../../src/lib/jetstream/streams.ts'
@@ -157,6 +157,12 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       },
     },
     'has an outdated replica: N2, 1,000 operations behind',
+    'stream info S',
+  ],
+  [
+    'stuck-moves',
+    {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2', offline: true}]}}},
+    'is stuck moving to N2: N2 is offline',
     'stream info S',
   ],
   [
@@ -391,6 +397,7 @@ const HEALTHY: [StreamRule, Change][] = [
       },
     },
   ],
+  ['stuck-moves', {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2'}]}}}],
   ['no-client', {}],
   ['no-client', {consumers: [{num_waiting: 0, num_ack_pending: 0}]}],
   [
