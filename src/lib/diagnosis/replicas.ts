@@ -4,6 +4,7 @@ import {
   describeMove,
   isJoining,
   listPeers,
+  listTargets,
   stuckMoveWarning,
 } from '../jetstream/cluster-info.ts'
 import {counted, serverClock} from '../output/human.ts'
@@ -86,10 +87,13 @@ function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
   const peers = listPeers(cluster)
   const {statuses, lagged} = checkFollowers('replica', peers.map(readFollower), {lag: limit})
   const problems = statuses.filter(({level}) => level !== 'ok')
-  const unknown = peers
+  const unheard = peers
     .filter((peer) => (peer.lag ?? 0) < limit)
     .filter((peer) => (peer.pending ? isJoining(peer, cluster) : peer.active === 0))
-    .map(({name}) => name)
+  const unlisted = listTargets(cluster).filter(
+    ({name}) => name !== cluster.leader && !peers.some((peer) => peer.name === name),
+  )
+  const unknown = [...unheard, ...unlisted].map(({name}) => name)
 
   if (cluster.leader && unknown.length > 0) {
     const text = `${counted(unknown.length, 'replica')} with an unknown lag: ${formatNames(unknown)}`

@@ -51,7 +51,7 @@ export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
     (peer) => typeof peer?.name === 'string',
   )
 
-const listTargets = (cluster?: ClusterInfo | null) =>
+export const listTargets = (cluster?: ClusterInfo | null) =>
   (Array.isArray(cluster?.desired?.replicas) ? cluster.desired.replicas : []).filter(
     (peer) => typeof peer?.name === 'string',
   )

@@ -31,6 +31,7 @@ const moving = (peer: PeerInfo, seconds = 1, status = {}): ClusterInfo => ({
 
 test.each([
   [moving(PENDING), 'critical: 1 replica with an unknown lag: n2'],
+  [{...moving(PENDING), replicas: null}, 'critical: 1 replica with an unknown lag: n2'],
   [moving(ADDED), 'warning: replicas may be behind until the move has ended'],
   [moving(COPYING), 'critical: 1 replica behind: n2 by 19,999'],
   [settled(UNSEEN), 'critical: 1 replica with an unknown lag: n2'],
