@@ -2,9 +2,9 @@ import {expect, test} from 'vitest'
 import {connectTo} from '../../../support/servers/client.ts'
 import {startSystem} from '../../../support/servers/system.ts'
 
-const {servers, nats, appUrl, app} = await startSystem()
+const {servers, nats, appUrl, app} = await startSystem({config: (name) => `server_tags: [${name}]`})
 
-test('a scale-up is not OK before it has ended, and is stuck without its new server', async () => {
+test('a move is not OK before it has ended, and is stuck without its new server', async () => {
   const setup = await connectTo(appUrl)
   await setup.createStream('READY', {num_replicas: 3})
   await setup.createStream('S')
@@ -20,12 +20,12 @@ test('a scale-up is not OK before it has ended, and is stuck without its new ser
   const {api} = await connectTo(as('app'))
   await api('STREAM.DELETE.READY')
   await target.freeze()
-  await api('STREAM.UPDATE.S', {...config, num_replicas: 3})
+  await api('STREAM.UPDATE.S', {...config, placement: {tags: [target.name]}})
 
   const check = 'server check stream --stream S --peer-lag-critical 1'
   expect((await owner(check)).code).toBe(2)
 
-  const stuck = 'is stuck moving to N1, N2, N3: '
+  const stuck = `is stuck moving to ${target.name}: `
   await expect
     .poll(() => owner('server check stream --stream S'), {timeout: 30_000, interval: 1000})
     .toMatchObject({code: 1, stdout: expect.stringContaining(stuck)})
@@ -35,7 +35,7 @@ test('a scale-up is not OK before it has ended, and is stuck without its new ser
     owner('stream report'),
     nats.on(() => as('sys'))('server doctor --check stuck-moves --timeout 2s'),
   ])
-  expect(info.stdout).toMatch(/Cluster Migration Status:.*Replicas: 1 -> 3.*Peers: N1, N2, N3/s)
+  expect(info.stdout).toMatch(/Cluster Migration Status:.*Tags: none -> N\d.*Desired Peers: N\d/s)
   expect(info.stderr).toContain(`WARNING: S ${stuck}`)
   expect(report.stdout).toContain('(stuck moving)')
   expect(doctor.stdout).toContain(`S in account APP: ${stuck}`)
@@ -44,6 +44,7 @@ test('a scale-up is not OK before it has ended, and is stuck without its new ser
   expect((await owner(`${check} --wait 30s`)).code).toBe(0)
   expect((await api('STREAM.INFO.S')).cluster.desired).toBeUndefined()
 
+  await api('STREAM.UPDATE.S', {...config, num_replicas: 3})
   const peers = '--peer-expect 3 --peer-lag-critical 1 --wait 30s'
   expect((await owner(`server check consumer --stream S --consumer C ${peers}`)).stdout).toMatch(
     /^OK S_C OK:3 peers OK:replicas are current/,
