@@ -1,12 +1,13 @@
 import {load, readBuildFile} from '#loader'
 import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
+import {chooseExitCode, type Ending} from './lib/base/compat.ts'
 import {describeError, ExitCode} from './lib/base/errors.ts'
 import type {RunningProgram, Session} from './lib/command.ts'
 import {flush, OutputClosed, write, writeError} from './lib/output/stdout.ts'
 import {leaveTerminal} from './lib/output/terminal.ts'
 import {mayHidePlugin} from './lib/plugins/first-names.ts'
 
-type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<number>}
+type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
 type OldForm = typeof import('./lib/bench/old-form.ts')
 type Help = typeof import('./help/help.ts')
 type Guide = typeof import('./help/guide.ts')
@@ -38,13 +39,18 @@ const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
  * @returns the exit code
  */
 export async function main(argv: string[], session?: Session): Promise<number> {
+  const ending = await runLine(argv, session)
+  return chooseExitCode(typeof ending === 'number' ? {exitCode: ending} : ending)
+}
+
+async function runLine(argv: string[], session?: Session): Promise<Ending | number> {
   try {
     if (argv.length === 1 && argv[0] === '--version') return showVersion(argv)
     if (argv[0] === '__complete' || argv[0] === '--completion-bash') return await completeLine(argv)
 
     // Shell profiles use this form of the Go client.
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
-    if (shell) return await main(['completion', shell])
+    if (shell) return await runLine(['completion', shell])
 
     index ??= JSON.parse(readBuildFile('index.json')) as Index
     const request = interpret(argv, index)
@@ -54,7 +60,9 @@ export async function main(argv: string[], session?: Session): Promise<number> {
       case 'version':
         return showVersion(argv)
       case 'run': {
-        if (session && SEPARATE.test(request.id)) return await session.runApart(argv)
+        if (session && SEPARATE.test(request.id)) {
+          return {exitCode: await session.runApart(argv), kind: 'passed on'}
+        }
 
         const {default: command} = (await load(`commands/${request.id.replaceAll(':', '/')}`)) as {
           default: Command
@@ -76,12 +84,12 @@ export async function main(argv: string[], session?: Session): Promise<number> {
           index.globalFlags,
         )
         for (const note of notes) writeError(`nats: ${note}\n`)
-        return main(line)
+        return runLine(line)
       }
       case 'plugin': {
         const {runPlugin} = (await load('plugins')) as Plugins
-        const code = await runPlugin(request.argv, request.leading, index.root)
-        if (code !== undefined) return code
+        const ending = await runPlugin(request.argv, request.leading, index.root)
+        if (ending) return ending
         const [name, ...flags] = request.argv
         if (name === 'version' && flags.every(isJson)) return showVersion(argv)
         throw request.unknown

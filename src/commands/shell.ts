@@ -1,7 +1,7 @@
 import {createReadStream} from 'node:fs'
 import {Readable} from 'node:stream'
 import {toUtf8} from '../lib/base/decode-text.ts'
-import {CliError, Exit, ExitCode} from '../lib/base/errors.ts'
+import {CliError, Exit, ExitCode, PassedOnExit} from '../lib/base/errors.ts'
 import {NatsCommand} from '../lib/command.ts'
 import {examples, Flags, readOnly} from '../lib/flags/flags.ts'
 import {openStdin, readLines} from '../lib/message/stdin.ts'
@@ -64,7 +64,7 @@ export default class ShellCommand extends NatsCommand {
       await shell.close()
     }
 
-    if (shell.exitCode !== 0) throw new Exit(shell.exitCode)
+    if (shell.exitCode !== 0) throw new PassedOnExit(shell.exitCode)
   }
 
   /** Runs commands from the terminal until Ctrl+D or `exit`. */
@@ -117,7 +117,7 @@ export default class ShellCommand extends NatsCommand {
 
       failed++
       const message = `line ${begun} ended with exit code ${code}`
-      if (!keepGoing) throw new CliError(message, {exitCode: code})
+      if (!keepGoing) throw new CliError(message, {exitCode: code, kind: 'passed on'})
 
       this.warn(message)
       return code

@@ -144,6 +144,7 @@ const connectionHelp = (globalFlags: Record<string, Flag>): Promise<Text> =>
     'All commands accept these flags, before or after the name of the command.',
     listing('Connection flags', flagRows(globalFlags)),
     'A setting without a flag comes from the environment variable, then from the context. `nats context explain` shows the values in use.',
+    'NATS_COMPAT=go gives scripts the exit codes of the Go client, and accepts what it accepts: see `nats help migrating`.',
   )
 
 function topicHelp(id: string, topic: Node): Promise<Text> {

@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
+import {checkCompatVariable, dropRedundantFlags, type Ending} from './base/compat.ts'
 import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
 import {toJson} from './base/json.ts'
 import {Codecs} from './codecs/codecs.ts'
@@ -14,7 +15,6 @@ import {type Contradictions, dropEmpty, refuseContradictions, refuseEmpty} from 
 import type {JetStreamApi} from './jetstream/api.ts'
 import type {Announcement, LossFlags, LossPlan} from './jetstream/loss/announcement.ts'
 import {Interruption} from './os/signals.ts'
-import {clock} from './output/human.ts'
 import type {Text} from './output/sanitize.ts'
 import {styled, useColorScheme} from './output/sanitize.ts'
 import {
@@ -27,6 +27,7 @@ import {
   writeError,
 } from './output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
+import {writeWarning} from './output/warning.ts'
 import type {Servers} from './system/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
@@ -98,29 +99,28 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /**
    * Runs the command `id` (`context:add`) with its arguments. Never throws.
-   *
-   * @returns the exit code
    */
-  static async execute(id: string, argv: string[], program?: RunningProgram): Promise<number> {
+  static async execute(id: string, argv: string[], program?: RunningProgram): Promise<Ending> {
     NatsCommand.id = id
     NatsCommand.program = program
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
-    return new Class(argv, config).finish()
+    return {...(await new Class(argv, config).finish()), command: id}
   }
 
   // Runs the command. With --json, stdout contains only the returned value. The comment on each
   // `run` is part of docs/commands/.
   abstract override run(): Promise<unknown>
 
-  private async finish(): Promise<number> {
+  private async finish(): Promise<Ending> {
     const forced = this.interruption.listen()
     const closed = watchOutput()
     try {
+      checkCompatVariable()
       this.printResult(await Promise.race([this.run(), forced, this.disconnected, closed]))
       checkOutput()
-      return ExitCode.Done
+      return {exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
     } catch (error) {
-      return await this.fail(error)
+      return {exitCode: await this.fail(error), kind: (error as CliError | undefined)?.kind}
     } finally {
       await this.connections?.close(this.interruption.closeTimeout, this.interruption.isInterrupted)
     }
@@ -170,6 +170,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       assignWords(options.args, parsed)
       refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
       dropEmpty(parsed.flags, options.flags ?? {})
+      dropRedundantFlags(this.ctor.id, parsed.flags, this.warn)
       refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
       this.useFlags(parsed.flags as GlobalFlags)
       useColorScheme(
@@ -454,7 +455,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Prints a status line on stderr, also with --json. It is bound: pass it as `this.warn`. */
   override warn(text: string): string {
-    writeError(`${clock()} ${text}\n`)
+    writeWarning(text)
     return text
   }
 }

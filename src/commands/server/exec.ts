@@ -1,5 +1,5 @@
 import {randomUUID} from 'node:crypto'
-import {Exit, UsageError} from '../../lib/base/errors.ts'
+import {PassedOnExit, UsageError} from '../../lib/base/errors.ts'
 import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags/flags.ts'
 import {withExecEnvironment} from '../../lib/local-server/environment.ts'
 import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-server/launch.ts'
@@ -56,7 +56,7 @@ export default class ServerExec extends LaunchCommand {
 
       const run = (env: NodeJS.ProcessEnv) =>
         runCommand(args.command, env, (pass) => this.passSignals(pass))
-      throw new Exit(await withExecEnvironment(servers, systemPassword, run))
+      throw new PassedOnExit(await withExecEnvironment(servers, systemPassword, run))
     } finally {
       done = true
       await files?.stop()

@@ -37,7 +37,9 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
     const mapOne = (subject: string) => {
       const mapped = map(checkSubject(subject))
       if (mapped === undefined) {
-        throw new CliError(`subject ${quote(subject)} does not match ${quote(source)}`)
+        throw new CliError(`subject ${quote(subject)} does not match ${quote(source)}`, {
+          kind: 'finding',
+        })
       }
       return mapped
     }

@@ -16,6 +16,18 @@ export const ExitCode = {
   Different: 10,
 } as const
 
+/** What an exit code alone does not say, and `chooseExitCode` needs to know. */
+export type EndingKind =
+  | 'usage'
+  /** The code is that of another program or command. */
+  | 'passed on'
+  /** A request had no responders, or too few replies. */
+  | 'no reply'
+  /** The command did its work, and reports that its input is not as it should be. */
+  | 'finding'
+  /** The thresholds of a check are in the wrong order. */
+  | 'thresholds'
+
 /**
  * An expected failure, with a message for the user and a hint what to do next. It has no stack
  * trace.
@@ -25,16 +37,24 @@ export class CliError extends Error {
   hint?: string
   /** A partial result, printed with --json despite the failure. */
   readonly result?: unknown
+  readonly kind?: EndingKind
 
   constructor(
     message: string,
-    options: {exitCode?: number; hint?: string; cause?: unknown; result?: unknown} = {},
+    options: {
+      exitCode?: number
+      hint?: string
+      cause?: unknown
+      result?: unknown
+      kind?: EndingKind
+    } = {},
   ) {
     super(message, {cause: options.cause})
     this.name = 'CliError'
     this.exitCode = options.exitCode ?? ExitCode.Failed
     this.hint = options.hint
     this.result = options.result
+    this.kind = options.kind
   }
 }
 
@@ -43,8 +63,8 @@ export class UsageError extends CliError {
   /** The original message: oclif's parser changes `message`. */
   readonly detail: string
 
-  constructor(message: string, hint?: string) {
-    super(message, {exitCode: ExitCode.Usage, hint})
+  constructor(message: string, hint?: string, kind: EndingKind = 'usage') {
+    super(message, {exitCode: ExitCode.Usage, hint, kind})
     this.name = 'UsageError'
     this.detail = message
   }
@@ -62,8 +82,7 @@ export const isDenied = (error: unknown): boolean =>
   error instanceof CliError && error.exitCode === ExitCode.Auth
 
 /**
- * Ends the command with an exit code that is its result, such as that of another program. No error
- * is printed.
+ * Ends the command with an exit code that is its result. No error is printed.
  */
 export class Exit extends Error {
   readonly exitCode: number
@@ -75,6 +94,11 @@ export class Exit extends Error {
     this.exitCode = exitCode
     this.result = result
   }
+}
+
+/** Ends the command with the exit code of another program or command. */
+export class PassedOnExit extends Exit {
+  readonly kind = 'passed on'
 }
 
 /** The hint for messages that are too large. */

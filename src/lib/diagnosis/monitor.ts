@@ -1,3 +1,4 @@
+import {followsGoClient} from '../base/compat.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {isObject} from '../base/json.ts'
 import {quote} from '../base/text.ts'
@@ -15,6 +16,7 @@ import {
   demand,
   expectCount,
   merged,
+  orientLimits,
   readFollower,
   time,
 } from './status.ts'
@@ -123,7 +125,10 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
     isLow: true,
   }
 
-  const ofSubjects = {warn: thresholds['subjects-warn'], critical: thresholds['subjects-critical']}
+  const ofSubjects = orientLimits({
+    warn: thresholds['subjects-warn'],
+    critical: thresholds['subjects-critical'],
+  })
   return {
     statuses: [
       ...checkOrder(ofMessages),
@@ -149,7 +154,7 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
 function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
   const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
-  return [{level: 'unknown', text}]
+  return [{level: followsGoClient() ? 'ok' : 'unknown', text}]
 }
 
 function checkPeers({cluster}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {

@@ -1,3 +1,4 @@
+import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
 import {type Integer, readInteger} from '../base/integers.ts'
 import {duration as durationFlag, limit, valueFlag} from '../flags/flags.ts'
@@ -216,11 +217,22 @@ export function readLimits<W extends string, C extends string>(
     const order = isLow ? 'below' : 'above'
     throw new UsageError(
       `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the alert`,
+      undefined,
+      'thresholds',
     )
   }
 
   const {warn = defaults.warn, critical = defaults.critical} = given
   return {...(isWrong({warn, critical}) ? given : {warn, critical}), isLow}
+}
+
+/**
+ * Sets the direction of limits that work in both. In the Go client a missing critical limit is
+ * below the warning, so that a warning alone is about low values.
+ */
+export function orientLimits(limits: CheckLimits): CheckLimits {
+  const isLow = followsGoClient() && limits.warn && !limits.critical
+  return isLow ? {...limits, isLow: true} : limits
 }
 
 /** The status of a duration in milliseconds: `connected in 1.20s, more than 500ms`. */

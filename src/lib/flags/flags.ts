@@ -80,6 +80,9 @@ export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 /** A duration in milliseconds. */
 export const duration = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
 
+/** Also below 0, for commands that refuse this with a message of their own. */
+export const signedDuration = valueFlag('DURATION', A_DURATION, parseDuration)
+
 /** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
 export const bytes = valueFlag(
   'BYTES',

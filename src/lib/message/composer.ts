@@ -8,6 +8,7 @@ import type {Outgoing} from './outgoing.ts'
 import {readBody, readLines, readObjects, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
 import {
+  compileBodyTemplate,
   compileHeaders,
   compileTemplate,
   type HeaderTemplates,
@@ -60,13 +61,13 @@ export class Composer {
 
   constructor(options: OutgoingOptions) {
     const {subject, body, header, forceStdin, templates = true, framing, encoder} = options
-    const compile = (text: string, what: string) =>
-      templates ? compileTemplate(text, what) : literal(text)
+    const compileSubject = (text: string) =>
+      templates ? compileTemplate(text, 'subject') : literal(text)
     this.options = options
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
     this.single = !this.fromStdin || framing === 'eof'
-    this.subject = subject === undefined ? undefined : compile(subject, 'subject')
-    this.body = this.fromStdin ? literal('') : compile(body ?? '', 'body')
+    this.subject = subject === undefined ? undefined : compileSubject(subject)
+    this.body = (templates ? compileBodyTemplate : literal)(this.fromStdin ? '' : (body ?? ''))
     this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
       templates,
     })
@@ -170,7 +171,7 @@ export class Composer {
   private data(body: Buffer | undefined, count: number): Uint8Array {
     if (!body) return Buffer.from(this.body.render({count}))
     if (!this.options.templates || !body.includes('{{')) return body
-    return Buffer.from(compileTemplate(body.toString(), 'body').render({count}))
+    return Buffer.from(compileBodyTemplate(body.toString()).render({count}))
   }
 
   /**

@@ -164,6 +164,7 @@ const isNoResponders = ({data, headers}: Message): boolean =>
 function noResponders({subject}: Outgoing): CliError {
   return new IncompleteAnswer(`No responders are available on "${subject}"`, {
     exitCode: ExitCode.NoResponders,
+    kind: 'no reply',
     hint: 'nothing subscribes to that subject, at least where this connection can reach it',
   })
 }
@@ -173,6 +174,7 @@ function incomplete({subject}: Outgoing, options: RequestOptions, received: numb
   if (received === 0) {
     return new IncompleteAnswer(`no reply on "${subject}" within ${goDuration(timeout)}`, {
       exitCode: ExitCode.Timeout,
+      kind: 'no reply',
       hint: 'raise --timeout to wait longer',
     })
   }
@@ -187,6 +189,7 @@ function incomplete({subject}: Outgoing, options: RequestOptions, received: numb
 
   return new IncompleteAnswer(`${missing} came on "${subject}" within ${limits}`, {
     exitCode: ExitCode.Partial,
+    kind: 'no reply',
     hint:
       gap === undefined ? 'raise --timeout to wait longer' : 'raise --reply-timeout to wait longer',
   })

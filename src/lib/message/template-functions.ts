@@ -102,9 +102,10 @@ export function timestamp(now: Date): string {
 
 const two = (n: number) => String(n).padStart(2, '0')
 
-export type TemplateValue = string | number | bigint
+export type TemplateValue = string | number | bigint | boolean
 
-export type ValueKind = 'text' | 'number'
+/** `mixed` is the result of `and` or `or` with arguments of different kinds. */
+export type ValueKind = 'text' | 'number' | 'boolean' | 'mixed'
 
 /** The limit of Go. */
 const MAX_WIDTH = 1_000_000
@@ -142,10 +143,14 @@ const VERBS: Record<string, Verb> = {
   x: hex((text) => text),
   X: hex(upper),
   s: STRING,
+  t: {kinds: ['boolean'], write: String},
   q: {kinds: ['text'], write: (value) => quote(String(value))},
   v: {
-    kinds: ['number', 'text'],
-    write: (value, flags) => (typeof value === 'string' ? STRING : DECIMAL).write(value, flags),
+    kinds: ['number', 'text', 'boolean', 'mixed'],
+    write(value, flags) {
+      if (typeof value === 'boolean') return String(value)
+      return (typeof value === 'string' ? STRING : DECIMAL).write(value, flags)
+    },
   },
 }
 

@@ -1,5 +1,9 @@
+import {followsGoClient} from '../base/compat.ts'
 import {UsageError} from '../base/errors.ts'
+import {writeWarning} from '../output/warning.ts'
 import type {HeaderList} from './headers.ts'
+import {Blocks, type Keyword, renderParts} from './template-blocks.ts'
+import {CONDITIONS} from './template-conditions.ts'
 import {
   type Builtin,
   builtins,
@@ -27,9 +31,9 @@ export const literal = (text: string): Template => ({dynamic: false, render: () 
 /**
  * Compiles a template. It supports this part of Go's templates (https://pkg.go.dev/text/template):
  * the functions of the Go client (`{{Count}}`, `{{.Count}}`), `printf`, strings, whole numbers,
- * pipelines, parentheses, comments, and dashes that trim white space. With `inReply`, there are
- * also Request and the tokens of its subject: `{{0}}`, `{{1}}`. `words` replaces the functions of
- * the Go client.
+ * pipelines, parentheses, `if`, `else`, comparisons, comments, and dashes that trim white space.
+ * With `inReply`, there are also Request and the tokens of its subject: `{{0}}`, `{{1}}`. `words`
+ * replaces the functions of the Go client.
  *
  * @param what names the text in an error: `body`, `subject`, `header X`
  * @throws UsageError for anything else
@@ -39,7 +43,7 @@ export function compileTemplate(
   what: string,
   options: TemplateOptions = {},
 ): Template {
-  const parts: (string | Expression)[] = []
+  const blocks = new Blocks((problem) => createTemplateError(problem, what, options))
   let rest = 0
   let trim = false
 
@@ -47,14 +51,21 @@ export function compileTemplate(
     let part = text.slice(rest, end)
     if (trim) part = part.replace(/^[ \t\r\n]+/, '')
     if (trimEnd) part = part.replace(/[ \t\r\n]+$/, '')
-    if (part !== '') parts.push(part)
+    if (part !== '') blocks.add(part)
   }
 
   for (let open = text.indexOf('{{'); open >= 0; open = text.indexOf('{{', rest)) {
-    const {expression, end, trimsBefore, trimsAfter} = readAction(text, open, what, options)
+    const {keyword, expression, end, trimsBefore, trimsAfter} = readAction(
+      text,
+      open,
+      what,
+      options,
+    )
     copy(open, trimsBefore)
-    if (expression) {
-      parts.push(expression.fixed === undefined ? expression : String(expression.fixed))
+    if (keyword) {
+      blocks.follow(keyword, expression)
+    } else if (expression) {
+      blocks.add(expression.fixed === undefined ? expression : String(expression.fixed))
     }
     rest = end
     trim = trimsAfter
@@ -62,15 +73,56 @@ export function compileTemplate(
 
   copy(text.length, false)
 
+  const parts = blocks.finish()
   if (parts.every((part) => typeof part === 'string')) return literal(parts.join(''))
-  return {
-    dynamic: true,
-    render(values) {
-      let result = ''
-      for (const part of parts) result += typeof part === 'string' ? part : part.of(values)
-      return result
-    },
+  return {dynamic: true, render: (values) => renderParts(parts, values)}
+}
+
+/**
+ * Compiles the body of a message. With NATS_COMPAT=go, one that is no template is sent as it is.
+ *
+ * @throws UsageError
+ */
+export function compileBodyTemplate(text: string, options: TemplateOptions = {}): Template {
+  try {
+    return compileTemplate(text, 'body', options)
+  } catch (error) {
+    if (!followsGoClient() || !(error instanceof UsageError)) throw error
+    // The Go client would render it, so its text is not what the script means to send.
+    if (error instanceof UnsupportedTemplateError) throw error
+
+    writeWarning(`Could not parse ${error.message}; it is sent as it is`)
+    return literal(text)
   }
+}
+
+/** A template that is valid in Go, with a part of the language that is missing here. */
+class UnsupportedTemplateError extends UsageError {}
+
+/** The other keywords and functions of Go. */
+const UNSUPPORTED =
+  /^(range|with|define|block|template|len|index|slice|print|println|html|js|urlquery)$/
+const DECLARATION = /^\{\{(-\s)?\s*((if|range|with)\s+)?\$\w*\s*(,|:=)/
+
+function createTemplateError(
+  problem: string,
+  what: string,
+  {inReply, words}: TemplateOptions,
+  Class = UsageError,
+): UsageError {
+  const common = 'printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not'
+  if (words) {
+    const names = Object.entries(words).map(([name, word]) =>
+      typeof word === 'function' ? `${name} "NAME"` : name,
+    )
+    return new Class(`${what}: ${problem}`, `known: ${names.join(', ')}, ${common}`)
+  }
+
+  const names = [...Object.keys(builtins), 'Random MIN MAX', common].join(', ')
+  const hint = inReply
+    ? `known: ${names}, Request, 0, 1, …; write {{"{{"}} for braces that stay`
+    : `known: ${names}; --no-templates sends the text as it is`
+  return new Class(`${what} template: ${problem}`, hint)
 }
 
 /** Templates of header values. `render` returns undefined without headers. */
@@ -118,31 +170,35 @@ const fixed = (kind: ValueKind, value: TemplateValue): Expression => ({
 const TOKEN =
   /\s*(?:("(?:[^"\\\n]|\\.)*")|`([^`]*)`|([-+]?\d+)(?![\w.])|\.?([A-Za-z_]\w*)|([()|]))/y
 const OPENING = /\{\{(-\s)?\s*(\/\*[\s\S]*?\*\/)?/y
+const KEYWORD = /(?:(?:else\s+)?if|else|end)\b/y
 const CLOSING = /(\s+-)?\s*\}\}/y
 /** The maximum payload of servers. */
 const MAX_RANDOM_LENGTH = 64 * 1024 * 1024
 
 /**
- * Parses an action of a template, which begins with `{{` at `start`. Without an expression it is a
- * comment.
+ * Parses an action of a template, which begins with `{{` at `start`. Without a keyword and an
+ * expression it is a comment.
  */
-function readAction(
-  text: string,
-  start: number,
-  what: string,
-  {inReply = false, words}: TemplateOptions,
-) {
+function readAction(text: string, start: number, what: string, options: TemplateOptions) {
+  const {inReply = false, words} = options
   let at = start
   const [, dash, comment] = take(OPENING)!
-  const expression = comment === undefined ? pipeline() : undefined
+  const keyword = comment === undefined ? readKeyword() : undefined
+  const hasExpression = comment === undefined && keyword !== 'else' && keyword !== 'end'
+  const expression = hasExpression ? pipeline() : undefined
   const closing = take(CLOSING)
   if (!closing) throw unreadable()
 
   return {
+    keyword,
     expression,
     end: at,
     trimsBefore: dash !== undefined,
     trimsAfter: closing[1] !== undefined,
+  }
+
+  function readKeyword(): Keyword | undefined {
+    return take(KEYWORD)?.[0].replace(/\s+/, ' ') as Keyword | undefined
   }
 
   /** The value of each command is the last argument of the next one. */
@@ -189,9 +245,18 @@ function readAction(
     if (name === 'printf') return printf(args)
     if (name === 'Random' && !words) return random(args)
 
+    const compileCondition = CONDITIONS.get(name)
+    try {
+      if (compileCondition) return compileCondition(name, args)
+    } catch (error) {
+      throw wrong((error as Error).message)
+    }
+
     const known: Vocabulary = words ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
     const word = Object.hasOwn(known, name) ? known[name] : undefined
-    if (!word) throw wrong(`there is no function "${name}"`)
+    if (!word) {
+      throw wrong(`there is no function "${name}"`, UNSUPPORTED.test(name) && args.length > 0)
+    }
 
     if (typeof word === 'function') {
       const [argument] = args
@@ -207,7 +272,10 @@ function readAction(
 
   function printf([format, ...args]: Expression[]): Expression {
     if (typeof format?.fixed !== 'string') {
-      throw wrong('printf takes a format in quotes: {{printf "%03d" Count}}')
+      throw wrong(
+        'printf takes a format in quotes: {{printf "%03d" Count}}',
+        format?.kind === 'text',
+      )
     }
     try {
       const kinds = args.map(({kind}) => kind)
@@ -216,7 +284,7 @@ function readAction(
       if (constants.every((value) => value !== undefined)) return fixed('text', write(constants))
       return {kind: 'text', of: (values) => write(args.map((arg) => arg.of(values)))}
     } catch (error) {
-      throw wrong((error as Error).message)
+      throw wrong((error as Error).message, true)
     }
   }
 
@@ -267,24 +335,13 @@ function readAction(
   function unreadable(): UsageError {
     const end = text.indexOf('}}', start)
     if (end < 0) return wrong('"{{" without "}}"')
-    return wrong(`cannot read ${text.slice(start, Math.min(end + 2, start + 60))}`)
+
+    const action = text.slice(start, Math.min(end + 2, start + 60))
+    return wrong(`cannot read ${action}`, DECLARATION.test(action))
   }
 
-  function wrong(problem: string): UsageError {
-    if (words) {
-      const names = Object.entries(words).map(([name, word]) =>
-        typeof word === 'function' ? `${name} "NAME"` : name,
-      )
-      return new UsageError(
-        `${what}: ${problem}`,
-        `known: ${names.join(', ')}, printf FORMAT ARGUMENTS`,
-      )
-    }
-
-    const names = [...Object.keys(builtins), 'Random MIN MAX', 'printf FORMAT ARGUMENTS'].join(', ')
-    const hint = inReply
-      ? `known: ${names}, Request, 0, 1, …; write {{"{{"}} for braces that stay`
-      : `known: ${names}; --no-templates sends the text as it is`
-    return new UsageError(`${what} template: ${problem}`, hint)
+  function wrong(problem: string, isValidInGo = false): UsageError {
+    const Class = isValidInGo ? UnsupportedTemplateError : UsageError
+    return createTemplateError(problem, what, options, Class)
   }
 }

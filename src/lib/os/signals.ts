@@ -79,6 +79,11 @@ export class Interruption {
     return this.controller.signal
   }
 
+  /** The exit code for the signal that the command drains after, if there was one. */
+  get exitCode(): number | undefined {
+    return (this.controller.signal.reason as Interrupted | undefined)?.exitCode
+  }
+
   get isInterrupted(): boolean {
     return this.at > 0
   }

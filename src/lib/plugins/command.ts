@@ -1,4 +1,4 @@
-import {Exit, UsageError} from '../base/errors.ts'
+import {PassedOnExit, UsageError} from '../base/errors.ts'
 import {NatsCommand} from '../command.ts'
 import {chooseLogin} from '../connection/auth.ts'
 import {withSecrets} from '../connection/location.ts'
@@ -25,7 +25,7 @@ export abstract class RunsPlugin extends NatsCommand {
     const settings = await withSecrets(await this.settings())
     const context = this.globals.context ?? process.env.NATS_CONTEXT ?? settings.context
     const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
-    throw new Exit(await runCommand(command, env, (pass) => this.passSignals(pass)))
+    throw new PassedOnExit(await runCommand(command, env, (pass) => this.passSignals(pass)))
   }
 }
 

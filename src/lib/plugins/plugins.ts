@@ -1,3 +1,4 @@
+import type {Ending} from '../base/compat.ts'
 import {allPlugins, listPlugins} from './find.ts'
 
 export {listPlugins}
@@ -22,7 +23,7 @@ export async function runPlugin(
   [name, ...words]: string[],
   leading: string[],
   commands: Commands,
-): Promise<number | undefined> {
+): Promise<Ending | undefined> {
   const plugin = listPlugins(commands).find((one) => one.name === name)
   if (!plugin) return undefined
   const {PluginCommand} = await import('./command.ts')

@@ -7,6 +7,7 @@ import {
   Flags,
   type Given,
   header,
+  signedDuration,
   text,
   valueFlag,
 } from '../flags/flags.ts'
@@ -25,8 +26,10 @@ import {goDuration} from '../output/human.ts'
  */
 const scheduleFlags = {
   'schedule-at': text('TIME', 'Have the stream publish the message at this time'),
-  'schedule-after': duration({summary: 'Have the stream publish the message after this time'}),
-  'schedule-every': duration({
+  'schedule-after': signedDuration({
+    summary: 'Have the stream publish the message after this time',
+  }),
+  'schedule-every': signedDuration({
     summary: 'Have the stream publish the message at this interval (server 2.14 or newer)',
   }),
   'schedule-cron': text(
@@ -38,7 +41,7 @@ const scheduleFlags = {
     'SUBJECT',
     'Publish the last message of this subject in place of the body',
   ),
-  'schedule-ttl': duration({summary: 'Maximum age of the published message'}),
+  'schedule-ttl': signedDuration({summary: 'Maximum age of the published message'}),
 }
 
 type ScheduleFlags = Given<typeof scheduleFlags>
@@ -53,7 +56,8 @@ const isScheduled = (flags: ScheduleFlags): boolean =>
 /** @param given headers of -H, which can replace flags */
 function checkSchedule(flags: ScheduleFlags, given: HeaderList): void {
   for (const name of DURATIONS) {
-    if (flags[name] === 0) {
+    const value = flags[name]
+    if (value !== undefined && value <= 0) {
       throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
     }
   }

@@ -187,7 +187,7 @@ function refuseIncomplete(
 
   const how = fault ? 'with an error' : 'not in full'
   const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
-  throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint})
+  throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint, kind: first.kind})
 }
 
 /**

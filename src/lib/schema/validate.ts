@@ -82,4 +82,7 @@ export const renderFaults = (name: string, faults: string[]): string =>
  * @param result the output with --json
  */
 export const notValid = (name: string, faults: string[], result: unknown): CliError =>
-  new CliError(`${name} is not valid: ${counted(faults.length, 'fault')}`, {result})
+  new CliError(`${name} is not valid: ${counted(faults.length, 'fault')}`, {
+    result,
+    kind: 'finding',
+  })

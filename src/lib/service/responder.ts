@@ -12,7 +12,7 @@ import {
 } from '../message/headers.ts'
 import {createHeaderBlock} from '../message/outgoing.ts'
 import {runProgram, splitCommand} from '../message/program.ts'
-import {compileHeaders, compileTemplate} from '../message/templates.ts'
+import {compileBodyTemplate, compileHeaders, compileTemplate} from '../message/templates.ts'
 import {encodedHeaders} from '../wire/internals.ts'
 import {serviceError} from './service.ts'
 
@@ -204,7 +204,7 @@ function compileBody({body, command, echo, header, encoder}: AnswerOptions): Ans
     })
   }
 
-  const template = compileTemplate(body, 'body', {inReply: true})
+  const template = compileBodyTemplate(body, {inReply: true})
   return (request, count) => ({
     data: Buffer.from(template.render({count, request})),
     headers: own.render({count, request}),

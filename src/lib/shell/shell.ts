@@ -1,6 +1,7 @@
 import {readdirSync} from 'node:fs'
 import {dirname} from 'node:path'
 import type {Readable} from 'node:stream'
+import {chooseExitCode} from '../base/compat.ts'
 import {describeError, UsageError} from '../base/errors.ts'
 import {quote, quoteForShell} from '../base/text.ts'
 import type {GlobalFlags, RunningProgram, Session} from '../command.ts'
@@ -136,7 +137,7 @@ export class Shell implements Session {
     } catch (error) {
       const described = describeError(error)
       await printError(described, this.settings.words.includes('--trace'))
-      return described.exitCode
+      return chooseExitCode(described)
     }
   }
 

@@ -17,6 +17,7 @@ import {
   compare,
   countLimit,
   demand,
+  orientLimits,
   readLimits,
   seconds,
   time,
@@ -84,7 +85,7 @@ export const kv = defineCheck({
     const {bucket: name, key} = options
     checkBucket(name)
     if (key !== undefined) checkSubject(key, '--key')
-    const ofValues = readLimits(options, 'values-warn', 'values-critical', {})
+    const ofValues = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
 
     return ready(name, async (target) => {
       const api = await target.jetstream()

@@ -6,6 +6,7 @@ import {parseDocument} from '../../formats/json-file.ts'
 import {readNamedFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {isInputTerminal, isOutputTerminal} from '../../output/terminal.ts'
+import {writeWarning} from '../../output/warning.ts'
 import {ApiError, type JetStreamApi, type Json} from '../api.ts'
 import {
   type Announcement,
@@ -30,6 +31,7 @@ import {
   unknownFields,
   unsetValue,
 } from './fields.ts'
+import {dropIgnoredFields} from './ignored-fields.ts'
 import {serverMetadata, withoutServerMetadata} from './metadata.ts'
 import {changeStream} from './stream-fields.ts'
 import type {About} from './yaml.ts'
@@ -254,7 +256,13 @@ export function readConfigFile(path: string, fields: Fields): ConfigFile {
   const name = `--config: ${path}`
   const document = parseDocument(name, readNamedFile(path, {name}), undefined, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
-  const config = isObject(document.config) ? document.config : document
+
+  const written = isObject(document.config) ? document.config : document
+  const {config, dropped} = dropIgnoredFields(written, fields)
+  if (dropped.length > 0) {
+    writeWarning(`${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`)
+  }
+
   return {path, config: withoutServerMetadata(normalise(config, fields))}
 }
 
