@@ -15,6 +15,7 @@ const VARIABLES = [
     'Where servers are installed, and from: see nats-server-install(1)',
   ],
   ['NATS_READ_ONLY', '1 refuses commands that write or delete'],
+  ['NATS_COMPAT', 'go gives scripts the exit codes of the Go client: see nats help migrating'],
   ['VISUAL, EDITOR', 'The editor for configurations, contexts and values'],
   ['NO_COLOR, FORCE_COLOR', 'Turn colours off, or on where the output is no terminal'],
   ['XDG_CONFIG_HOME, XDG_CACHE_HOME', 'Folders to use instead of ~/.config and ~/.cache'],

@@ -230,3 +230,8 @@ describe('inside', () => {
     expect({stderr, code}).toEqual({stderr: '', code: 0})
   })
 })
+
+test('passes on the exit code of the command with NATS_COMPAT=go', async () => {
+  const {code} = await nats(exec('sh', '-c', 'exit 7'), {env: {...env, NATS_COMPAT: 'go'}})
+  expect(code).toBe(7)
+})

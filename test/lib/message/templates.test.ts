@@ -43,6 +43,13 @@ describe('templates', () => {
     ['{{printf "%s-%d" (printf "%02d" Count) (Count)}}', '07-7'],
     ['{{"a" | printf "%s%s" "b" | printf "<%s>"}}', '<ba>'],
     ['{{printf "%d" UnixNano | printf "%.1s"}}', '1'],
+    ['a {{- if eq .Count 7 -}} b {{- else -}} c {{- end -}} d', 'abd'],
+    [
+      '{{if Count | eq 1 | not}}x{{end}} {{eq Count 1 7}} {{printf "%t %v" true false}}',
+      'x true true false',
+    ],
+    ['{{or "" "b"}} {{and 1 0 "c"}} {{if and Count "a"}}y{{end}}', 'b 0 y'],
+    ['{{lt "\uffff" "😀"}} {{lt 9007199254740992 9007199254740993}}', 'true true'],
     ['{{9 | Random 9 | printf "%.0s"}}', ''],
   ])('work like those of Go: %s', (text, expected) => {
     expect(render(text, 7)).toBe(expected)
@@ -121,7 +128,20 @@ describe('templates', () => {
     ['{{toString}}', 'there is no function "toString"'],
     ['{{.Foo}}', 'there is no function "Foo"'],
     ['{{Count | len}}', 'there is no function "len"'],
-    ['{{if Count}}x{{end}}', 'there is no function "if"'],
+    ['{{range Count}}x{{end}}', 'there is no function "range"'],
+    ['{{if Count}}x', '{{if}} without {{end}}'],
+    ['x{{end}}', '{{end}} without {{if}}'],
+    ['{{else if Count}}', '{{else if}} without {{if}}'],
+    ['{{if 1}}{{else}}{{else}}{{end}}', '{{else}} after {{else}}'],
+    ['{{if}}{{end}}', 'cannot read {{if}}'],
+    ['{{if 1}}{{end 1}}', 'cannot read {{end 1}}'],
+    ['{{iffy}}', 'there is no function "iffy"'],
+    ['{{eq Count "1"}}', 'eq cannot compare a number with a text'],
+    ['{{lt true false}}', 'lt cannot compare a boolean with a boolean'],
+    ['{{eq (or 1 "a") 1}}', 'eq cannot compare a value of varying type with a number'],
+    ['{{ne 1 2 3}}', 'ne takes two values'],
+    ['{{not}}', 'not takes one value'],
+    ['{{if 1}}'.repeat(101), '{{if}} is nested more than 100 levels deep'],
     ['{{ $x := 1 }}', 'cannot read {{ $x := 1 }}'],
     ['{{"a" "b"}}', 'cannot read {{"a" "b"}}'],
     ['{{(Count}}', 'cannot read {{(Count}}'],
@@ -164,7 +184,7 @@ describe('templates', () => {
     }
 
     expect(hintOf(false)).toBe(
-      'known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS; --no-templates sends the text as it is',
+      'known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not; --no-templates sends the text as it is',
     )
     expect(hintOf(true)).toContain('Request, 0, 1, …; write {{"{{"}} for braces that stay')
   })
