@@ -108,7 +108,7 @@ const REDUNDANT: {[command: string]: {[flag: string]: Reason}} = {
   },
   'consumer:add': NEW_CONSUMER,
   'consumer:copy': NEW_CONSUMER,
-  'kv:add': {source: beside('mirror')},
+  'kv:add': {source: beside('mirror'), 'republish-source': without('republish-destination')},
 }
 
 /** Removes the flags that the Go client would ignore, with a warning for each. */
