@@ -19,6 +19,7 @@ import {
   countLimit,
   demand,
   merged,
+  orientLimits,
   readLimits,
   seconds,
   time,
@@ -85,7 +86,7 @@ export const kv = defineCheck({
     const {bucket: name, key} = options
     checkBucket(name)
     if (key !== undefined) checkSubject(key, '--key')
-    const ofValues = readLimits(options, 'values-warn', 'values-critical', {})
+    const ofValues = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
 
     return ready(name, async (target) => {
       const api = await target.jetstream()
