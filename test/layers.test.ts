@@ -32,6 +32,7 @@ const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   'local-server': ['apply'],
   apply: ['consumer', 'kv', 'object'],
   shell: ['plugins'],
+  subscribe: ['stream'],
 }
 
 const TOPIC = FOUNDATION.length

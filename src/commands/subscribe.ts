@@ -1,5 +1,6 @@
 import {NatsCommand} from '../lib/command.ts'
 import {Args, examples} from '../lib/flags/flags.ts'
+import type {Acknowledger} from '../lib/jetstream/consume/acknowledger.ts'
 import {OutputStream} from '../lib/output/stream.ts'
 import {
   checkRequest,
@@ -21,19 +22,24 @@ type Filter = NonNullable<LimitOptions['isWanted']>
 /** How long to wait for confirmed acknowledgements, normally and after an interruption. */
 const SETTLE_MS = 5000
 const INTERRUPTED_MS = 300
+/** How long an interrupted command may take to write its backup to the disk. */
+const BACKUP_GRACE_MS = 30_000
 
 export default class Subscribe extends NatsCommand<MessageLine> {
   readonly impact = 'reads'
   override readonly impactOfFlags = {durable: 'deletes', ack: 'deletes', queue: 'writes'} as const
   static override summary = 'Subscribe to subjects, or read a stream'
   static override description =
-    `With --stream or a starting point (--all, --last, --since, …) it reads a stream: the given one, or the one that stores the subjects. Messages arrive in order and without duplicates, even if a server restarts, followed by new ones.`
+    `With --stream or a starting point (--all, --last, --since, …) it reads a stream: the given one, or the one that stores the subjects. Messages arrive in order and without duplicates, even if a server restarts, followed by new ones.
+
+--backup stores the messages for \`nats stream cat\` and \`nats backup restore stream\`. Messages of a stream keep their sequences and times; others are numbered from 1, in a stream named CAPTURE.`
   static override aliases = ['sub']
   static override examples = examples(
     '"orders.>"',
     'orders.eu orders.us --queue workers --count 10',
     '"orders.>" --json | jq .subject',
     '"orders.>" --since 1h --terminate-at-end',
+    '--stream ORDERS --terminate-at-end --backup capture',
     '--stream ORDERS --durable DISPATCH --ack --count 10',
   )
   static override args = {
@@ -46,8 +52,8 @@ export default class Subscribe extends NatsCommand<MessageLine> {
   static override contradictions = contradictions
 
   /**
-   * `--headers-only` omits the body, `--subjects-only` also the headers. Reports are a single
-   * object.
+   * `--headers-only` omits the body, `--subjects-only` also the headers. Reports and the result of
+   * `--backup` are a single object.
    */
   async run() {
     const {args, flags} = await this.parse(Subscribe)
@@ -71,14 +77,22 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     const {filter} = printing
     const isWanted: Filter | undefined =
       filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered))
-    const {sink, result} = await openSink(flags, printing, output, this.warn, acknowledger)
+    const backup = await this.openBackup(subjects, flags, acknowledger)
+    const {sink, result} = backup
+      ? {sink: backup, result: () => backup.result}
+      : await openSink(flags, printing, output, this.warn, acknowledger)
 
     const reading = readsStream(flags)
       ? this.read(subjects, flags, sink, isWanted)
       : this.receive(subjects, flags, sink, isWanted)
     const work = Promise.race([reading.finally(() => filter?.finish()), output.failed])
     const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
-    await (acknowledger?.finish(work, {timeout: settleTime, warn: this.warn}) ?? work)
+    try {
+      await (acknowledger?.finish(work, {timeout: settleTime, warn: this.warn}) ?? work)
+    } finally {
+      backup?.stop()
+    }
+
     return result?.()
   }
 
@@ -113,6 +127,15 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     const {readStream} = await import('../lib/subscribe/stream/read.ts')
     const log = {notice: writesFiles(flags) ? () => {} : this.notice, warn: this.warn}
     await readStream(await this.jetstream(), subjects, flags, sink, this.interrupt, log, isWanted)
+  }
+
+  private async openBackup(subjects: string[], flags: SubscribeFlags, acknowledger?: Acknowledger) {
+    if (flags.backup === undefined) return undefined
+
+    const {BackupSink} = await import('../lib/subscribe/backup.ts')
+    const {notice, warn} = this
+    this.grace = BACKUP_GRACE_MS
+    return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
   }
 
   private async openAcknowledger({count}: SubscribeFlags) {

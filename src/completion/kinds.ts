@@ -16,6 +16,7 @@ const PLACES = {
     server:mappings subject, stream --subjects, publish --reply, --republish-destination, --transform-destination,
     kv:add bucket, kv:create key, object:add bucket, context:add name, context:copy name, plugins:register name,
     server:check:exporter --host, server:request --host, server:run --cluster, server:exec --cluster,
+    stream:restore --name, backup:restore --name, backup:restore --subjects,
     auth:operator:add name, auth:operator:restore name, auth:operator:keys:rm key, auth:account:add account,
     auth:account:imports:kv prefix, auth:account:exports:add name, auth:account:exports:add subject,
     auth:account:imports:add name, auth:account:keys:add role, auth:account:mappings source,
@@ -54,7 +55,7 @@ const PLACES = {
   service: 'service',
   instance: 'service id, service --id',
   endpoint: 'endpoint',
-  folder: 'stream:restore file, dir, directory, target, FOLDER, DIRECTORY',
+  folder: 'stream:restore file, backup:restore:stream file, dir, directory, target, FOLDER, DIRECTORY',
 }
 type NameKind = keyof typeof PLACES
 

@@ -41,6 +41,7 @@ const VALUES: {[name: string]: string | undefined} = {
   'stream copy source': 'ORDERS',
   'stream copy destination': 'NEW',
   'stream backup target': 'backup',
+  'backup stream target': 'backup',
   'consumer copy source': 'DISPATCH',
   'consumer copy destination': 'SECOND',
   'apply files': 'lower.yaml',
@@ -113,6 +114,8 @@ const EXTRA: {[command: string]: string[]} = {
   'stream add': ['NEW --subjects new --defaults'],
   'stream restore': ['backups/QUEUE_COPY'],
   'account restore': ['backups'],
+  'backup restore stream': ['backups/QUEUE_COPY'],
+  'backup restore account': ['backups'],
   subscribe: ['--stream ORDERS --all --count 4', '--stream ORDERS --durable DISPATCH --count 2'],
 }
 

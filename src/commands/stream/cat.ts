@@ -2,16 +2,14 @@ import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/fla
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, count, examples, Flags} from '../../lib/flags/flags.ts'
 import {writeMessages} from '../../lib/jetstream/output.ts'
-import {pickStream} from '../../lib/jetstream/pick.ts'
-import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
-  resolveSlice,
   type StoredRecord,
   toStored,
 } from '../../lib/stream/messages.ts'
+import {openSource} from '../../lib/stream/source.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
 export default class StreamCat extends NatsCommand<StoredRecord> {
@@ -20,14 +18,17 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
   static override description =
     `Stops at the last message present when the command started, unless --follow is given. Server restarts and leader changes cause no lost or repeated messages.
 
+A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a server. A name without a slash means the stream.
+
 --json prints one JSON object per line, which \`nats publish --ndjson\` can read.`
   static override examples = examples(
     'ORDERS',
     'ORDERS --from 2h --subject "orders.eu.>" --raw',
     'ORDERS --last 10 --follow',
+    './orders-backup --from 2 --to 4 --json',
     'ORDERS --json | <%= config.bin %> --context other publish --ndjson',
   )
-  static override args = {stream: Args.string({description: 'Stream to read'})}
+  static override args = {stream: Args.string({description: 'Stream to read, or the path of a backup folder'})}
   static override flags = {
     ...rangeFlags,
     limit: count({summary: 'Stop after this many messages'}),
@@ -43,10 +44,9 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
     const printing = await this.codecs.printing(flags, 'stored')
     const {filter, decoder} = printing
     const interrupt = follow ? this.interrupt : undefined
-    const api = await this.jetstream()
-    const stream = await pickStream(api, args.stream)
-    const slice = await resolveSlice(api, stream, flags, this.warn)
-    if (!slice || limit === 0) return
+    const context = {connect: () => this.jetstream(), warn: this.warn, interrupt}
+    const {stream, read} = await openSource(args.stream, flags, context)
+    if (!read || limit === 0) return
 
     const writer = new MessageWriter(stream, printing)
     let written = 0
@@ -56,9 +56,7 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
       return ++written >= limit
     }
 
-    await writeMessages(writer.output, message, (receiver) =>
-      readSlice(api, slice, receiver, {warn: this.warn, interrupt}),
-    )
+    await writeMessages(writer.output, message, read)
     filter?.finish()
     decoder?.finish()
   }

@@ -1,20 +1,18 @@
 import {CliError, UsageError} from '../../lib/base/errors.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, count, examples, Flags, text} from '../../lib/flags/flags.ts'
-import {checkName} from '../../lib/jetstream/name.ts'
 import {writeMessages} from '../../lib/jetstream/output.ts'
-import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import type {Message} from '../../lib/message/headers.ts'
 import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/stream/grep.ts'
 import {
   MessageWriter,
   RANGE_CONTRADICTIONS,
   rangeFlags,
-  resolveSlice,
   type StoredRecord,
   toStored,
 } from '../../lib/stream/messages.ts'
+import {openSource} from '../../lib/stream/source.ts'
 import type {Receiver} from '../../lib/wire/receiver.ts'
 
 const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
@@ -30,18 +28,21 @@ export default class StreamGrep extends NatsCommand<Line> {
   readonly impact = 'reads'
   static override summary = 'Search messages'
   static override description =
-    `PATTERN is a JavaScript regular expression. By default only bodies are searched; --in selects headers (as "Name: value") and subjects.
+    `PATTERN is a JavaScript regular expression. With --expression, only the messages that it selects are searched. By default only bodies are searched; --in selects headers (as "Name: value") and subjects.
 
 --json-path searches the values at that path in JSON bodies; without PATTERN, any value there matches. Examples: .order.items[0].sku, .items[*].price, .["odd name"].x, .list[-1].
+
+A path, such as ./orders-backup, searches a backup from nats-server 2.15, without a server. A name without a slash means the stream.
 
 The exit code is 1 if nothing matches.`
   static override examples = examples(
     'ORDERS "timeout|refused" --from 1h',
     'ORDERS "^Nats-Msg-Id: 17" --in headers -C 2',
     'ORDERS "^(paid|sent)$" --json-path .order.state --count',
+    './orders-backup order --json',
   )
   static override args = {
-    stream: Args.string({description: 'Stream to search', required: true}),
+    stream: Args.string({description: 'Stream to search, or the path of a backup folder', required: true}),
     pattern: Args.string({description: 'Regular expression'}),
   }
   static override flags = {
@@ -64,18 +65,24 @@ The exit code is 1 if nothing matches.`
     limit: count({char: 'm', summary: 'Stop after this many matches'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     ...printFlags,
+    expression,
   }
   static override contradictions = [RANGE_CONTRADICTIONS, PRINT_CONTRADICTIONS]
 
   async run() {
     const {args, flags} = await this.parse(StreamGrep)
-    const {stream, pattern} = args
+    const {pattern} = args
     const {limit = Infinity, around = 0} = flags
-    if (pattern === undefined && flags['json-path'] === undefined) {
+    const hasPattern = pattern !== undefined || flags['json-path'] !== undefined
+    if (!hasPattern && flags.expression === undefined) {
       throw new UsageError(
         "required argument 'pattern' not provided",
-        'pass a pattern or --json-path',
+        'pass a pattern, --json-path or --expression',
       )
+    }
+
+    if (!hasPattern && flags['invert-match']) {
+      throw new UsageError('--invert-match needs a pattern', 'to invert --expression, use not (…)')
     }
 
     const matches = compileMatcher({
@@ -86,16 +93,15 @@ The exit code is 1 if nothing matches.`
       places: flags.in as GrepPlace[],
       jsonPath: flags['json-path'],
     })
-    checkName('stream', stream)
 
     const before = flags['before-context'] ?? around
     const after = flags['after-context'] ?? around
     const printing = await this.codecs.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
-    const api = await this.jetstream()
-    const slice = await resolveSlice(api, stream, flags, this.warn)
+    const context = {connect: () => this.jetstream(), warn: this.warn, interrupt, select: false}
+    const {stream, read} = await openSource(args.stream, flags, context)
 
-    const {form, decoder} = printing
+    const {form, decoder, filter} = printing
     const writer = new MessageWriter(stream, printing)
     const {output} = writer
     const window = contextWindow(before, after, ({stored, match, gap}) => {
@@ -108,6 +114,8 @@ The exit code is 1 if nothing matches.`
     let found = 0
     const message: Receiver['message'] = (frame, delivery) => {
       const stored = toStored(frame, delivery)
+      if (filter && !filter.matches(stored.message, delivery)) return false
+
       const match = found < limit && isMatch(stored.message)
       if (match) found++
       // The network buffer is reused before a later match can request this message as context.
@@ -116,11 +124,7 @@ The exit code is 1 if nothing matches.`
       return found >= limit && window.isSettled()
     }
 
-    if (slice && limit > 0) {
-      await writeMessages(output, message, (receiver) =>
-        readSlice(api, slice, receiver, {warn: this.warn, interrupt}),
-      )
-    }
+    if (read && limit > 0) await writeMessages(output, message, read)
 
     if (flags.count) {
       output.writeText(
@@ -129,6 +133,7 @@ The exit code is 1 if nothing matches.`
     }
 
     await output.end()
+    filter?.finish()
     decoder?.finish()
     if (found === 0 && !interrupt?.aborted) throw new CliError(`no messages in ${stream} match`)
   }

@@ -121,6 +121,16 @@ export function readStreamInfo(answer: Json): StreamInfo {
   return {...info, config: config as StreamConfig, state: readState(isObject(state) ? state : {})}
 }
 
+/**
+ * The subjects that a stream stores. Without subjects, mirror and sources, its subject is its name.
+ */
+export function listStoredSubjects(config: Json | undefined): string[] {
+  if (!config) return []
+  const {name, subjects, mirror, sources} = config as StreamConfig
+  if (subjects?.length) return subjects
+  return mirror || sources?.length ? [] : [name]
+}
+
 export const isNamed = (value: unknown): value is Json & {name: string} =>
   isObject(value) && typeof value.name === 'string'
 

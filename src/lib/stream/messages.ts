@@ -12,7 +12,7 @@ import {decodeHeaders, type HeaderList, type Message} from '../message/headers.t
 import {encodeRecord, headerLines, type MessageRecord, renderBody} from '../message/record.ts'
 import {dateTime, duration} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
-import type {Delivered} from '../wire/receiver.ts'
+import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 
 /** A message of a stream. The time is in milliseconds since the epoch. */
@@ -117,7 +117,14 @@ export const rangeFlags = {
   follow: Flags.boolean({summary: 'Keep printing new messages'}),
 }
 
-type Range = Given<typeof rangeFlags>
+export type Range = Given<typeof rangeFlags>
+
+/** The messages that a range selects from a stream, or from its backup. */
+export type MessageSource = {
+  stream: string
+  /** Absent if the range is known to be empty. */
+  read?(receiver: Receiver): Promise<void>
+}
 
 export const RANGE_CONTRADICTIONS: Contradictions<Range> = {last: ['from', 'to'], follow: ['to']}
 

@@ -63,6 +63,10 @@ const flags = {
     'DIRECTORY',
     'Write each message to a JSON file in this folder; - writes to stdout, separated by NUL',
   ),
+  backup: text(
+    'DIRECTORY',
+    'Store the messages as a stream backup in this folder, which is written when the command ends',
+  ),
   'report-subjects': Flags.boolean({summary: 'Count messages and bytes by subject'}),
   'report-subscriptions': Flags.boolean({summary: 'Count messages and bytes by subscription'}),
   'report-top': count({summary: 'Number of subjects in a report'}),
@@ -117,7 +121,7 @@ export function printedKind(flags: SubscribeFlags) {
  * apply.
  */
 export const hidesBodies = (flags: SubscribeFlags): boolean =>
-  isSummary(flags) || isAnyGiven(flags, ['dump', 'headers-only', 'subjects-only', 'translate'])
+  isSummary(flags) || isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate'])
 
 /**
  * Whether messages may have to be acknowledged, which is the default for those of a durable
@@ -146,6 +150,8 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
   ],
   decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
   schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
+  // A backup has the messages as they were published.
+  backup: ['raw', 'format', 'timestamp', 'delta-time', 'translate', 'decode', 'schema', 'match-replies'],
   'match-replies': [...SUMMARIES, ...STREAM],
   // Stored messages have no reply subject and are not shared with a queue group.
   queue: STREAM,
@@ -161,7 +167,7 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
 
 export const contradictions = [
   CONTRADICTIONS,
-  atMostOne(['dump', 'headers-only', 'subjects-only', ...SUMMARIES]),
+  atMostOne(['dump', 'backup', 'headers-only', 'subjects-only', ...SUMMARIES]),
   atMostOne(STARTS),
 ]
 
@@ -225,6 +231,12 @@ function checkStream(subjects: string[], flags: SubscribeFlags): void {
   }
   if (ack && isStream && durable === undefined) {
     throw new UsageError('--ack needs a consumer', 'add --stream and --durable, or omit --ack')
+  }
+  if (ack && flags.backup !== undefined && durable === undefined) {
+    throw new UsageError(
+      '--ack with --backup needs --durable',
+      'name the consumer with --stream and --durable, or omit --ack',
+    )
   }
   if (direct && durable !== undefined) {
     throw new UsageError(

@@ -1,5 +1,6 @@
 import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
+import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Acknowledger} from '../jetstream/consume/acknowledger.ts'
 import {decodeHeaders, type Message, omittedSize} from '../message/headers.ts'
 import {
@@ -30,6 +31,8 @@ export type Details = Numbered & {from?: {origin: MessageOrigin; delivered: Deli
 
 export interface MessageSink extends Recipient {
   message(frame: Frame, details: Details): void
+  /** Called before the first message if a stream is read. */
+  useStream?(api: JetStreamApi, stream: string): Promise<void>
   /** Resolves when all messages so far are processed; undefined if they are. */
   readonly working?: Promise<void> | undefined
 }

@@ -6,6 +6,8 @@ export type Delivered = {
   sequence: Integer
   pending: number
   time: number
+  /** What `time` lacks, which is exact to the microsecond: 0 to 999. */
+  nanoseconds?: number
   consumerSequence?: number
   deliveries?: number
 }

@@ -7,7 +7,7 @@ import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {deleteStream} from '../../jetstream/loss/requests.ts'
 import {createStream} from '../../jetstream/make-stream.ts'
 import type {StreamConfig, StreamSource, Transform} from '../../jetstream/streams.ts'
-import {listStoredSubjects} from '../plan/relations.ts'
+import {listStoredSubjects} from '../../jetstream/streams.ts'
 import {remove} from './retry.ts'
 
 /** Errors for exceeded limits of the account or server. */

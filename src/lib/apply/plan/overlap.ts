@@ -1,14 +1,13 @@
 import {forEachConcurrently} from '../../base/concurrent.ts'
 import {joinWithAnd, quoteForShell} from '../../base/text.ts'
 import {ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
-import {streamNames} from '../../jetstream/streams.ts'
+import {listStoredSubjects, streamNames} from '../../jetstream/streams.ts'
 import {overlap} from '../../message/subject.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
 import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
 import {
   createReleaseFinder,
   gainedSubjects,
-  listStoredSubjects,
   releasedSubjects,
 } from './relations.ts'
 

@@ -1,19 +1,9 @@
 import type {Json} from '../../jetstream/api.ts'
 import {listOrigins} from '../../jetstream/loss/origins.ts'
-import type {StreamConfig} from '../../jetstream/streams.ts'
+import {listStoredSubjects, type StreamConfig} from '../../jetstream/streams.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
 
 type Changed = {before?: Json; after?: Json}
-
-/**
- * The subjects that a stream stores. Without subjects, mirror and sources, its subject is its name.
- */
-export function listStoredSubjects(config: Json | undefined): string[] {
-  if (!config) return []
-  const {name, subjects, mirror, sources} = config as StreamConfig
-  if (subjects?.length) return subjects
-  return mirror || sources?.length ? [] : [name]
-}
 
 /** The streams of this account that a stream mirrors or sources from. */
 export const listOriginStreams = (config: StreamConfig | undefined): string[] =>

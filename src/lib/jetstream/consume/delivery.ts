@@ -58,6 +58,11 @@ export class Delivery implements Delivered {
     return microseconds / 1000
   }
 
+  get nanoseconds(): number {
+    const end = this.starts[this.timestamp + 1]! - 1
+    return Number(this.chunk.toString('latin1', end - 3, end))
+  }
+
   /** Creates a bigint only for large values. */
   private integer(token: number): Integer {
     const {chunk, starts} = this

@@ -40,7 +40,7 @@ export function readDirectMessage(
     delivered: {
       sequence: parseInteger(field('Sequence')) ?? 0,
       pending: Number(field('Num-Pending')),
-      time: parseTime(field('Time-Stamp')),
+      ...parseTime(field('Time-Stamp')),
     },
     previous: parseInteger(field('Last-Sequence')) ?? 0,
   }
@@ -86,11 +86,13 @@ export const toReceived = ({
   time,
 }: StoredMessage): [Frame, Delivered] => [
   createFrame(subject, Buffer.from(hdrs, 'base64'), Buffer.from(data, 'base64')),
-  {sequence: seq, time: parseTime(time), pending: 0},
+  {sequence: seq, pending: 0, ...parseTime(time)},
 ]
 
-/** Milliseconds since the epoch, to the microsecond, unlike Date.parse. */
-function parseTime(text: string): number {
+/** Keeps the fractions of a millisecond, unlike Date.parse. */
+function parseTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
   const [fraction = '', digits = ''] = /\.(\d+)/.exec(text) ?? []
-  return Date.parse(text.replace(fraction, '')) + Number(digits.padEnd(6, '0').slice(0, 6)) / 1000
+  const padded = digits.padEnd(9, '0')
+  const time = Date.parse(text.replace(fraction, '')) + Number(padded.slice(0, 6)) / 1000
+  return {time, nanoseconds: Number(padded.slice(6, 9))}
 }

@@ -1,15 +1,12 @@
 import {type FileHandle, open} from 'node:fs/promises'
-import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
+import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {minus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
-import {ApiError, ifFound, type JetStreamApi, type Json} from '../../jetstream/api.ts'
-import {applyFlags} from '../../jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../jetstream/config/stream-fields.ts'
+import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {beginRestore} from '../../jetstream/loss/requests.ts'
 import {
   readStreamInfo,
-  type StreamConfig,
   type StreamInfo,
   streamInfo,
 } from '../../jetstream/streams.ts'
@@ -40,7 +37,7 @@ type Reporter = {
 
 /**
  * Restores a stream from a backup (STREAM.RESTORE) and reports the progress. If it fails, the
- * partial stream is removed.
+ * partial stream is removed. Call `prepareRestore` first.
  *
  * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection
  *   (5), no progress for `--timeout` (6), or if a partial stream may remain (9)
@@ -51,7 +48,7 @@ export async function restoreWithProgress(
   backup: BackupDescription,
   report: Reporter,
 ) {
-  const {archive, config} = backup
+  const {config} = backup
   const started = performance.now()
 
   // A closed stdout must be detected while the restore can be undone.
@@ -64,9 +61,6 @@ export async function restoreWithProgress(
   let info: StreamInfo
   try {
     const {size} = await file.stat()
-    if (archive && archive.size !== size) {
-      throw new CliError(`the archive in ${folder} has ${size} bytes instead of ${archive.size}`)
-    }
     info = await transfer(api, {folder, file, size}, backup, {...report, log})
   } finally {
     await file.close()
@@ -205,40 +199,3 @@ async function finish(
     clearInterval(timer)
   }
 }
-
-/**
- * Changes the configuration of a backup before it is restored.
- *
- * @param options.file replaces the whole configuration
- * @throws UsageError for another name, which servers do not support
- */
-export function override(
-  backup: BackupDescription,
-  {
-    file,
-    cluster,
-    tags,
-    replicas,
-  }: {file?: Json; cluster?: string; tags?: string[]; replicas?: number},
-): BackupDescription {
-  const {name} = backup.config
-  if (file?.name !== undefined && file.name !== name) {
-    throw new UsageError(
-      `--config: the stream name ${JSON.stringify(file.name)} differs from that of the backup, "${name}"`,
-    )
-  }
-
-  const config: StreamConfig = {...(file ?? backup.config), name}
-  return {...backup, config: applyFlags(config, {cluster, tag: tags, replicas}, STREAM_FIELDS)}
-}
-
-/** @throws CliError (8) if there is a stream with this name */
-export async function checkAbsent(api: JetStreamApi, name: string): Promise<void> {
-  if (await ifFound(streamInfo(api, name))) throw alreadyExists(name)
-}
-
-export const alreadyExists = (name: string): CliError =>
-  new CliError(`Stream "${name}" already exists`, {
-    exitCode: ExitCode.Conflict,
-    hint: `nothing was restored; delete the stream first: nats stream rm ${name}`,
-  })

@@ -10,7 +10,8 @@ import {readStreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {bytes, duration, goDuration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import {type ArchiveMark, ArchiveMeter, type BackupDescription, PendingBackup} from './folder.ts'
+import {isNewFormat} from './archive/reader.ts'
+import {ARCHIVE, type ArchiveMark, ArchiveMeter, type BackupDescription, NEW_ARCHIVE, PendingBackup} from './folder.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
 const ATTEMPTS = 3
@@ -24,7 +25,13 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** Checking all messages can take very long. */
 const CHECK_MS = 7 * 24 * 3600 * 1000
 
+/**
+ * `tar` is stream.tar.s2 for both formats, which the scripts around the older commands expect.
+ */
+export type ArchiveNaming = 'tar' | 'by-format'
+
 type SaveOptions = {
+  naming: ArchiveNaming
   consumers: boolean
   /** Let the server check all messages first. */
   check: boolean
@@ -75,7 +82,8 @@ export async function saveStream(
           options,
           hooks,
         )
-        await backup.complete(description, hooks.warn)
+        const hasNewName = options.naming === 'by-format' && (await isNewFormat(backup.partialPath))
+        await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.warn)
 
         const {archive, state} = description
         const elapsed = Math.round((performance.now() - started) * 1e6)

@@ -11,6 +11,7 @@ import {
 import {Announcement} from '../../jetstream/loss/announcement.ts'
 import {sendConsumer} from '../../jetstream/loss/requests.ts'
 import {deliverPolicy} from '../../jetstream/read/ordered.ts'
+import {counted} from '../../output/human.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
 import {describeStart, readStart} from './source.ts'
@@ -76,6 +77,25 @@ async function createDurable(
     ...filter,
   }
   return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
+}
+
+/**
+ * The number of messages that --backup can receive. It acknowledges them only at the end, so the
+ * consumer would stop delivering at its max ack pending.
+ *
+ * @param count 0 for no limit
+ */
+export function limitBackup(
+  {config}: ConsumerInfo,
+  count: number,
+  warn: (text: string) => void,
+): number {
+  const max = Number(config.max_ack_pending ?? 0)
+  const isWithinLimit = count > 0 && count <= max
+  if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
+
+  warn(`The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`)
+  return max
 }
 
 export type DurableOptions = {

@@ -18,17 +18,19 @@ export async function readStream(
   {notice, warn}: {notice(text: string): void; warn(text: string): void},
   isWanted?: LimitOptions['isWanted'],
 ): Promise<void> {
-  const {durable, direct, wait, count = 0, 'ignore-subject': ignore = []} = flags
+  const {durable, direct, wait, 'ignore-subject': ignore = []} = flags
   const stream = await findStream(api, subjects, flags.stream)
-  const limits = {ignore, count, wait, isWanted}
+  await sink.useStream?.(api, stream)
+  const limits = {ignore, count: flags.count ?? 0, wait, isWanted}
   let intake: Intake
 
   if (durable !== undefined) {
-    const {openDurable, readDurable} = await import('./durable.ts')
+    const {limitBackup, openDurable, readDurable} = await import('./durable.ts')
     checkName('consumer', durable)
     const {info, acknowledged} = await openDurable(api, stream, durable, flags, notice)
     const origin = {stream, consumer: durable, acknowledged}
-    intake = new Intake({...limits, subjects: [`${stream} > ${durable}`]}, origin, sink, interrupt)
+    const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
+    intake = new Intake({...limits, count, subjects: [`${stream} > ${durable}`]}, origin, sink, interrupt)
     intake.begin()
 
     const untilEmpty = flags['terminate-at-end']

@@ -1,0 +1,76 @@
+import {NatsCommand} from '../../../command.ts'
+import {
+  Args,
+  count,
+  emptyIsNone,
+  Flags,
+  filterFlag,
+  ignoredAll,
+  lossFlags,
+  repeatable,
+  text,
+} from '../../../flags/flags.ts'
+import {readConfigFile} from '../../../jetstream/config/change.ts'
+import {STREAM_FIELDS} from '../../../jetstream/config/stream-fields.ts'
+import {forecastNewStream} from '../../../jetstream/loss/forecast.ts'
+import type {Text} from '../../../output/sanitize.ts'
+import {readDescription} from '../folder.ts'
+import {overrideConfig} from '../override.ts'
+import {checkAbsent, prepareRestore} from '../prepare.ts'
+import {restoreWithProgress} from '../restore.ts'
+
+/** `backup restore stream` and `stream restore`. */
+export abstract class RestoreStreamCommand extends NatsCommand {
+  readonly impact = 'writes'
+  static override args = {
+    file: Args.string({description: 'Folder with the backup', required: true}),
+  }
+  static override flags = {
+    all: ignoredAll,
+    progress: Flags.boolean({
+      allowNo: true,
+      default: true,
+      summary: 'Show the size and rate at the end, and progress on a terminal',
+    }),
+    name: text('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
+    subjects: repeatable('SUBJECTS', 'Subjects of the restored stream, separated by commas'),
+    config: text('FILE', 'Use the configuration in this JSON file, not that of the backup'),
+    cluster: filterFlag('CLUSTER', 'Place the stream in this cluster'),
+    tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
+    replicas: count({summary: 'Number of replicas of the stream'}),
+    ...lossFlags,
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(RestoreStreamCommand)
+    this.finishChanges()
+    const {name, subjects, cluster, tag: tags, replicas, progress} = flags
+    const folder = args.file
+    const file =
+      flags.config === undefined ? undefined : readConfigFile(flags.config, STREAM_FIELDS).config
+    const saved = readDescription(folder)
+    const config = overrideConfig(saved.config, {file, name, subjects, cluster, tags, replicas})
+    const backup = {...saved, config}
+
+    const api = await this.jetstream()
+    await checkAbsent(api, config.name)
+    await prepareRestore(api, {folder, backup, savedName: saved.config.name}, {warn: this.warn, progress})
+
+    const forecasts = [await forecastNewStream(api, config)]
+    const announcement = await this.announceLoss(
+      {effect: `restore Stream ${config.name}`, forecasts},
+      flags,
+    )
+
+    const {notice, warn, interrupt: signal} = this
+    const log = (text: Text) => this.log(text)
+    return restoreWithProgress(api, folder, backup, {
+      log,
+      notice,
+      warn,
+      signal,
+      progress,
+      announcement,
+    })
+  }
+}
