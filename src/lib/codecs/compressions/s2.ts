@@ -13,31 +13,58 @@ const UNCOMPRESSED = 0x01
 const LAST_RESERVED = 0x7f
 /** The first chunk of a stream. Readers of S2 also accept streams of Snappy. */
 const IDENTIFIER = Buffer.from('\xff\x06\x00\x00sNaPpY', 'latin1')
-const IDENTIFIERS = [IDENTIFIER, Buffer.from('\xff\x06\x00\x00S2sTwO', 'latin1')]
+export const S2_IDENTIFIER = Buffer.from('\xff\x06\x00\x00S2sTwO', 'latin1')
+const IDENTIFIERS = [IDENTIFIER, S2_IDENTIFIER]
 /** The maximum size of a chunk in Snappy. */
-const CHUNK_BYTES = 65536
+export const CHUNK_BYTES = 65536
 
 export const s2 = {
   decompress(body: Buffer, limit: number) {
-    const isStream = IDENTIFIERS.some((identifier) =>
-      identifier.equals(body.subarray(0, identifier.length)),
-    )
-    return isStream ? readStream(body, limit) : readBlock(body, limit)
+    return isStream(body) ? readStream(body, limit) : readBlock(body, limit)
   },
   compress(body: Uint8Array) {
     const chunks: Uint8Array[] = [IDENTIFIER]
     for (let at = 0; at < body.length; at += CHUNK_BYTES) {
-      const data = body.subarray(at, at + CHUNK_BYTES)
-      const block = snappy.compress(data)
-      const head = Buffer.alloc(8)
-      head.writeUInt8(COMPRESSED)
-      head.writeUIntLE(block.length + 4, 1, 3)
-      head.writeUInt32LE(checksum(data), 4)
-      chunks.push(head, block)
+      chunks.push(compressChunk(body.subarray(at, at + CHUNK_BYTES)))
     }
     return Buffer.concat(chunks)
   },
 } satisfies Compression
+
+/** Whether data begins like a stream of chunks. */
+export const isStream = (data: Buffer): boolean =>
+  IDENTIFIERS.some((identifier) => identifier.equals(data.subarray(0, identifier.length)))
+
+/** Creates a compressed chunk from at most CHUNK_BYTES. */
+export const compressChunk = (data: Uint8Array): Buffer =>
+  createChunk(COMPRESSED, snappy.compress(data), data)
+
+/** Creates an uncompressed chunk, whose size depends only on the size of the data. */
+export const storeChunk = (data: Uint8Array): Buffer => createChunk(UNCOMPRESSED, data, data)
+
+function createChunk(type: number, content: Uint8Array, data: Uint8Array): Buffer {
+  const head = Buffer.alloc(8)
+  head.writeUInt8(type)
+  head.writeUIntLE(content.length + 4, 1, 3)
+  head.writeUInt32LE(checksum(data), 4)
+  return Buffer.concat([head, content])
+}
+
+/**
+ * Returns the data of a chunk, which is empty for identifiers, indexes and padding.
+ *
+ * @param content what follows the type and the length
+ * @throws Error for damaged data, or a block of more than `limit` bytes
+ */
+export function readChunk(type: number, content: Buffer, limit: number): Buffer {
+  if (type > LAST_RESERVED) return Buffer.alloc(0)
+  if (type > UNCOMPRESSED || content.length < 4) throw new Error('it is damaged')
+
+  const stored = content.subarray(4)
+  const data = type === COMPRESSED ? readBlock(stored, limit) : stored
+  if (checksum(data) !== content.readUInt32LE(0)) throw new Error('its checksum is wrong')
+  return data
+}
 
 /** @throws Error for damaged data, or more than `limit` bytes */
 function readStream(body: Buffer, limit: number): Buffer {
@@ -50,13 +77,8 @@ function readStream(body: Buffer, limit: number): Buffer {
 
     at = start + body.readUIntLE(at + 1, 3)
     if (at > body.length) throw new Error('it is truncated')
-    if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new Error('it is damaged')
-    if (type > UNCOMPRESSED) continue
 
-    const data = body.subarray(start + 4, at)
-    const part = type === COMPRESSED ? readBlock(data, left) : data
-    if (checksum(part) !== body.readUInt32LE(start)) throw new Error('its checksum is wrong')
-
+    const part = readChunk(type, body.subarray(start, at), left)
     parts.push(part)
     left -= part.length
     if (left < 0) throw tooLarge()

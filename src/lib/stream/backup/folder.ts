@@ -10,8 +10,10 @@ import {partialPath, removeAbandoned} from '../../os/partial-file.ts'
 import {renameFile} from '../../os/platform.ts'
 import {counted} from '../../output/human.ts'
 
-const DESCRIPTION = 'backup.json'
+export const DESCRIPTION = 'backup.json'
 const ARCHIVE = 'stream.tar.s2'
+/** The name that the Go client gives to archives in the format of nats-server 2.15. */
+export const NEW_ARCHIVE = 'stream.arc.s2'
 const LOCK = '.backup.lock'
 /** A backup in progress is touched this often (ms), so that it does not seem abandoned. */
 const TOUCH_MS = 60_000
@@ -19,10 +21,48 @@ const TOUCH_MS = 60_000
 /** The size in bytes and the digest of an archive (`SHA-256=` and base64url). */
 export type ArchiveMark = {size: number; digest: string}
 
-/** The content of `backup.json`. Only this program adds `archive`. */
-export type BackupDescription = {config: StreamConfig; state: StreamState; archive?: ArchiveMark}
+/** How `backup edit` made a backup. `source_digest` is `sha256:` and hex digits. */
+export type EditRecord = {
+  version?: string
+  options?: string[] | null
+  source_digest?: string
+  obfuscated?: boolean
+}
 
-export const archivePath = (folder: string) => join(folder, ARCHIVE)
+/** What `subscribe --backup` captured. */
+export type CaptureRecord = {
+  subjects?: string[] | null
+  stream?: string
+  started?: string
+  ended?: string
+  dropped?: number
+}
+
+/** The content of `backup.json`. Only this program adds `archive`. */
+export type BackupDescription = {
+  config: StreamConfig
+  state: StreamState
+  archive?: ArchiveMark
+  edit?: EditRecord
+  source?: CaptureRecord
+}
+
+/**
+ * Returns the path of the archive in a folder, which has one of two names. The name does not tell
+ * the format.
+ *
+ * @throws CliError if both exist
+ */
+export function archivePath(folder: string): string {
+  const oldPath = join(folder, ARCHIVE)
+  const newPath = join(folder, NEW_ARCHIVE)
+  if (!existsSync(newPath)) return oldPath
+  if (!existsSync(oldPath)) return newPath
+
+  throw new CliError(`${folder} has two archives, ${NEW_ARCHIVE} and ${ARCHIVE}`, {
+    hint: `move the one that does not belong to its ${DESCRIPTION} out of the folder`,
+  })
+}
 
 /**
  * Reads the description of a backup.
@@ -33,7 +73,7 @@ export function readDescription(folder: string): BackupDescription {
   const path = join(folder, DESCRIPTION)
   if (!existsSync(path)) {
     checkFolder(folder)
-    const hint = `a backup is a folder with ${DESCRIPTION} and ${ARCHIVE}`
+    const hint = `a backup is a folder with ${DESCRIPTION} and ${NEW_ARCHIVE} or ${ARCHIVE}`
     throw new NotFoundError(`no backup in ${folder}`, hint)
   }
 
@@ -48,6 +88,8 @@ export function readDescription(folder: string): BackupDescription {
     config,
     state,
     archive: isObject(description.archive) ? (description.archive as ArchiveMark) : undefined,
+    edit: isObject(description.edit) ? description.edit : undefined,
+    source: isObject(description.source) ? description.source : undefined,
   }
 }
 
@@ -86,8 +128,8 @@ export class PendingBackup {
   constructor(folder: string) {
     this.folder = folder
     this.createdFolder = makeFolder(folder, 0o700)
-    removeAbandoned(archivePath(folder))
-    this.partialPath = partialPath(archivePath(folder))
+    removeAbandoned(join(folder, ARCHIVE))
+    this.partialPath = partialPath(join(folder, ARCHIVE))
 
     // The server may check a stream for hours before it sends anything.
     this.timer = setInterval(() => touch(this.partialPath), TOUCH_MS).unref()
@@ -105,7 +147,8 @@ export class PendingBackup {
         const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
-        renameFile(partialPath, archivePath(folder))
+        rmSync(join(folder, NEW_ARCHIVE), {force: true})
+        renameFile(partialPath, join(folder, ARCHIVE))
         renameFile(draft, join(folder, DESCRIPTION))
         if (replaced) warn(`Replaced ${replaced} in ${folder}`)
       })
@@ -136,7 +179,7 @@ export class PendingBackup {
 
 /** `the backup of ORDERS with 12 messages`; undefined if the folder has no file of a backup. */
 function describeBackup(folder: string): string | undefined {
-  const files = [DESCRIPTION, ARCHIVE].filter((name) => existsSync(join(folder, name)))
+  const files = [DESCRIPTION, ARCHIVE, NEW_ARCHIVE].filter((name) => existsSync(join(folder, name)))
   if (files.length === 0) return undefined
   try {
     const {config, state} = readDescription(folder)

@@ -1,0 +1,44 @@
+import type {StreamConfig, StreamState} from '../../../jetstream/streams.ts'
+import type {ArchivedMessage} from './format.ts'
+import {type ReadOptions, readArchive} from './reader.ts'
+import {MessageTotals} from './totals.ts'
+
+export type ArchiveSummary = {
+  /** Including the state and the end mark. */
+  entries: number
+  /** The content of `state.json`. Its counts may be 0 although there are messages. */
+  declared: StreamState
+  consumers: string[]
+  totals: MessageTotals
+}
+
+export type ValidateHooks = Pick<ReadOptions, 'onRead'> & {
+  onMessage?: (message: ArchivedMessage) => void
+}
+
+/**
+ * Reads a whole archive of nats-server 2.15, and checks that it can be restored with `config`.
+ *
+ * @throws CliError that names the last good entry; also for the older format (see `isNewFormat`)
+ */
+export async function validateArchive(
+  path: string,
+  config: StreamConfig,
+  {onRead, onMessage}: ValidateHooks = {},
+): Promise<ArchiveSummary> {
+  let declared: StreamState = {messages: 0, bytes: 0, first_seq: 0, last_seq: 0, consumer_count: 0}
+  const consumers: string[] = []
+  const totals = new MessageTotals(config)
+  const maxMessageSize = Number(config.max_msg_size ?? 0)
+
+  for await (const entry of readArchive(path, {onRead, maxMessageSize})) {
+    if (entry.kind === 'state') declared = entry.state
+    if (entry.kind === 'consumer') consumers.push(entry.name)
+    if (entry.kind === 'message') {
+      totals.add(entry)
+      onMessage?.(entry)
+    }
+  }
+
+  return {entries: consumers.length + totals.messages + 2, declared, consumers, totals}
+}
