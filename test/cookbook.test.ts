@@ -55,9 +55,10 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
 
   // Three copied, and three replayed twice.
   expect(await messages(other, 'ORDERS')).toBe(9)
-  expect(await messages(prod, 'ORDERS_COPY')).toBeGreaterThan(0)
   expect(await messages(other, 'COPY')).toBe(3)
-  expect(await messages(prod, 'SALES')).toBe(6)
+  // Six copied, and three recovered from the backup.
+  expect(await messages(prod, 'SALES')).toBe(9)
+  expect(await messages(prod, 'SALES_COPY')).toBe(6)
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')
   expect(output).toContain('tests use nats://')

@@ -55,7 +55,8 @@ const PLACES = {
   service: 'service',
   instance: 'service id, service --id',
   endpoint: 'endpoint',
-  folder: 'stream:restore file, backup:restore:stream file, dir, directory, target, FOLDER, DIRECTORY',
+  folder:
+    'stream:restore file, backup:restore:stream file, dir, directory, target, FOLDER, DIRECTORY',
 }
 type NameKind = keyof typeof PLACES
 

@@ -28,7 +28,9 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     './orders-backup --from 2 --to 4 --json',
     'ORDERS --json | <%= config.bin %> --context other publish --ndjson',
   )
-  static override args = {stream: Args.string({description: 'Stream to read, or the path of a backup folder'})}
+  static override args = {
+    stream: Args.string({description: 'Stream to read, or the path of a backup folder'}),
+  }
   static override flags = {
     ...rangeFlags,
     limit: count({summary: 'Stop after this many messages'}),

@@ -42,7 +42,10 @@ The exit code is 1 if nothing matches.`
     './orders-backup order --json',
   )
   static override args = {
-    stream: Args.string({description: 'Stream to search, or the path of a backup folder', required: true}),
+    stream: Args.string({
+      description: 'Stream to search, or the path of a backup folder',
+      required: true,
+    }),
     pattern: Args.string({description: 'Regular expression'}),
   }
   static override flags = {

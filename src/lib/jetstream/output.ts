@@ -25,7 +25,11 @@ export async function writeMessages<T>(
     },
   }
 
-  const result = await Promise.race([read(receiver), output.failed])
+  const result = await Promise.race([read(receiver), output.failed]).catch(async (error) => {
+    // The error says how far reading got, so these messages must not stay in the buffer.
+    await output.end().catch(() => {})
+    throw error
+  })
   await output.end()
   return result
 }

@@ -71,7 +71,7 @@ async function openName(
       throw new CliError(message, {exitCode, hint, cause: error})
     }
 
-    context.warn(`Reading the backup of ${saved} in ${path}, because there is no stream ${name} to read`)
+    context.warn(`Reading the backup of ${saved} in ${path} instead of a stream: ${message}`)
     return openBackup(name, range)
   }
 }

@@ -79,7 +79,9 @@ export class BackupSink implements MessageSink {
 
     const {subject, headers, body, chunk, subjectStart, subjectEnd} = frame
     const rawSubject = chunk.subarray(subjectStart, subjectEnd)
-    const time = toNanoseconds(from?.delivered ?? {time: performance.timeOrigin + performance.now()})
+    const time = toNanoseconds(
+      from?.delivered ?? {time: performance.timeOrigin + performance.now()},
+    )
     try {
       this.writer.addMessage({subject, rawSubject, sequence, time, headers, body})
     } catch (error) {
@@ -101,7 +103,10 @@ export class BackupSink implements MessageSink {
   /** Ends after a failure, and keeps the messages that were received before it. */
   stop(): void {
     if (this.isOver) return
-    if (this.writer.totals.messages === 0) return this.abandon()
+    if (this.writer.totals.messages === 0) {
+      this.abandon()
+      return
+    }
 
     try {
       this.finish()
@@ -133,7 +138,9 @@ export class BackupSink implements MessageSink {
     if (this.dropped.size > 0) {
       // With the ack policy `all`, any acknowledgement would include the dropped messages.
       const dropped = counted(this.dropped.size, 'message')
-      warn(`WARNING: The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`)
+      warn(
+        `WARNING: The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`,
+      )
       return
     }
 

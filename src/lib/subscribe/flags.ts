@@ -121,7 +121,8 @@ export function printedKind(flags: SubscribeFlags) {
  * apply.
  */
 export const hidesBodies = (flags: SubscribeFlags): boolean =>
-  isSummary(flags) || isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate'])
+  isSummary(flags) ||
+  isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate'])
 
 /**
  * Whether messages may have to be acknowledged, which is the default for those of a durable
@@ -151,7 +152,16 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
   decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
   schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
   // A backup has the messages as they were published.
-  backup: ['raw', 'format', 'timestamp', 'delta-time', 'translate', 'decode', 'schema', 'match-replies'],
+  backup: [
+    'raw',
+    'format',
+    'timestamp',
+    'delta-time',
+    'translate',
+    'decode',
+    'schema',
+    'match-replies',
+  ],
   'match-replies': [...SUMMARIES, ...STREAM],
   // Stored messages have no reply subject and are not shared with a queue group.
   queue: STREAM,

@@ -254,7 +254,7 @@ describe('stream backup and restore', () => {
     rewrite(short, (description) => void delete description.archive)
     expect(await restore(short)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('the archive is truncated'),
+      stderr: expect.stringContaining('is damaged: it is truncated'),
     })
 
     const changed = await copy()
@@ -263,7 +263,7 @@ describe('stream backup and restore', () => {
     writeFileSync(archive(changed), bytes)
     expect(await restore(changed)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('its digest differs'),
+      stderr: expect.stringMatching(/is damaged: the block at byte \d+ is corrupt/),
     })
 
     const none = await copy()
@@ -271,7 +271,7 @@ describe('stream backup and restore', () => {
     rewrite(none, (description) => void delete description.archive)
     expect(await restore(none)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('not a stream archive'),
+      stderr: expect.stringContaining('does not begin like a stream archive'),
     })
 
     const {api} = await connectTo(other.url)

@@ -93,17 +93,17 @@ describe.each(['2.9', 'newest'] as const)(
       writeFileSync(archive, bytes)
       expect(await server.nats(['stream', 'restore', damaged])).toMatchObject({
         code: 1,
-        stderr: expect.stringContaining('its digest differs'),
+        stderr: expect.stringContaining('is corrupt'),
       })
       expect(await streamNames(client)).toEqual([])
 
-      // Backups of other clients have no digest, so that only the server can detect the damage.
+      // Backups of other clients have no digest, but the blocks have checksums.
       const description = JSON.parse(readFileSync(join(damaged, 'backup.json'), 'utf8'))
       delete description.archive
       writeFileSync(join(damaged, 'backup.json'), JSON.stringify(description))
       expect(await server.nats(['stream', 'restore', damaged])).toMatchObject({
         code: 1,
-        stderr: expect.stringMatching(/error: restore failed: /),
+        stderr: expect.stringContaining('is corrupt'),
       })
 
       const account = temporaryFolder()

@@ -59,7 +59,8 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
  * Examples not to run in `nats shell`: it starts a new process for them, too, or they need files of
  * other commands.
  */
-const ALONE = /nats bench|server (install|run|exec|generate)|restore|\.\/orders-backup|incident\.zip|^[^n]|nats shell/
+const ALONE =
+  /nats bench|server (install|run|exec|generate)|restore|\.\/orders-backup|incident\.zip|^[^n]|nats shell/
 
 /** Creates backups of the stream and the account to restore. */
 const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup account-backup --force &&

@@ -5,11 +5,7 @@ import {listStoredSubjects, streamNames} from '../../jetstream/streams.ts'
 import {overlap} from '../../message/subject.ts'
 import {SubjectIndex} from '../../message/subject-index.ts'
 import {type Change, inNameOrder, isStreamChange, type StreamChange} from './change.ts'
-import {
-  createReleaseFinder,
-  gainedSubjects,
-  releasedSubjects,
-} from './relations.ts'
+import {createReleaseFinder, gainedSubjects, releasedSubjects} from './relations.ts'
 
 const REQUESTS = 32
 

@@ -30,7 +30,9 @@ export async function checkArchive(
   }
 
   const maxMessageSize = Number(config.max_msg_size ?? 0)
-  const checked = await (isNew ? checkEntries(path, {onRead, maxMessageSize}) : checkTar(path, onRead))
+  const checked = await (isNew
+    ? checkEntries(path, {onRead, maxMessageSize})
+    : checkTar(path, onRead))
   if (archive && archive.digest !== `SHA-256=${hash.digest('base64url')}`) {
     throw new CliError('the archive was modified after the backup: its digest differs')
   }

@@ -11,7 +11,7 @@ import {renameFile} from '../../os/platform.ts'
 import {counted} from '../../output/human.ts'
 
 export const DESCRIPTION = 'backup.json'
-const ARCHIVE = 'stream.tar.s2'
+export const ARCHIVE = 'stream.tar.s2'
 /** The name that the Go client gives to archives in the format of nats-server 2.15. */
 export const NEW_ARCHIVE = 'stream.arc.s2'
 const LOCK = '.backup.lock'
@@ -137,8 +137,15 @@ export class PendingBackup {
     process.once('exit', this.onExit)
   }
 
-  /** @param warn reports a backup that is replaced */
-  async complete(description: BackupDescription, warn: (text: string) => void): Promise<void> {
+  /**
+   * @param name of the archive
+   * @param warn reports a backup that is replaced
+   */
+  async complete(
+    description: BackupDescription,
+    name: string,
+    warn: (text: string) => void,
+  ): Promise<void> {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {
@@ -147,8 +154,8 @@ export class PendingBackup {
         const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
-        rmSync(join(folder, NEW_ARCHIVE), {force: true})
-        renameFile(partialPath, join(folder, ARCHIVE))
+        rmSync(join(folder, name === ARCHIVE ? NEW_ARCHIVE : ARCHIVE), {force: true})
+        renameFile(partialPath, join(folder, name))
         renameFile(draft, join(folder, DESCRIPTION))
         if (replaced) warn(`Replaced ${replaced} in ${folder}`)
       })

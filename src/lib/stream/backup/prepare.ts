@@ -4,7 +4,12 @@ import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
 import {joinWithAnd} from '../../base/text.ts'
 import {ifFound, type JetStreamApi} from '../../jetstream/api.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
-import {listStoredSubjects, type StreamConfig, streamInfo, streamNames} from '../../jetstream/streams.ts'
+import {
+  listStoredSubjects,
+  type StreamConfig,
+  streamInfo,
+  streamNames,
+} from '../../jetstream/streams.ts'
 import {Progress} from '../../output/progress.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {checkArchive} from './check-archive.ts'
@@ -51,9 +56,12 @@ export async function prepareRestore(
   const isNew = await isNewFormat(path)
   const isRenamed = config.name !== savedName
   if (isRenamed && !isNew) {
-    throw new CliError(`--name needs a backup from nats-server 2.15; ${folder} is from an older server`, {
-      hint: `restore it as ${savedName} on nats-server 2.15, and back it up again`,
-    })
+    throw new CliError(
+      `--name needs a backup from nats-server 2.15; ${folder} is from an older server`,
+      {
+        hint: `restore it as ${savedName} on nats-server 2.15, and back it up again`,
+      },
+    )
   }
 
   if (isNew) await checkServer(api, folder)
@@ -76,11 +84,15 @@ async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
 }
 
 async function checkSubjects(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  const conflicts = await mapConcurrently(listStoredSubjects(config), CONCURRENCY, async (subject) => {
-    const names = await ifAnswered(streamNames(api, subject))
-    const owner = names?.find((name) => name !== config.name)
-    return owner && `${subject} is already stored by stream ${owner}`
-  })
+  const conflicts = await mapConcurrently(
+    listStoredSubjects(config),
+    CONCURRENCY,
+    async (subject) => {
+      const names = await ifAnswered(streamNames(api, subject))
+      const owner = names?.find((name) => name !== config.name)
+      return owner && `${subject} is already stored by stream ${owner}`
+    },
+  )
   const conflict = conflicts.find(Boolean)
   if (!conflict) return
 

@@ -5,11 +5,7 @@ import {within} from '../../base/timer.ts'
 import {ApiError, type JetStreamApi} from '../../jetstream/api.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import {beginRestore} from '../../jetstream/loss/requests.ts'
-import {
-  readStreamInfo,
-  type StreamInfo,
-  streamInfo,
-} from '../../jetstream/streams.ts'
+import {readStreamInfo, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {counted, duration, number} from '../../output/human.ts'
 import {Progress} from '../../output/progress.ts'
 import type {Text} from '../../output/sanitize.ts'

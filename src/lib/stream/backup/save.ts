@@ -11,7 +11,14 @@ import {bytes, duration, goDuration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {isNewFormat} from './archive/reader.ts'
-import {ARCHIVE, type ArchiveMark, ArchiveMeter, type BackupDescription, NEW_ARCHIVE, PendingBackup} from './folder.ts'
+import {
+  ARCHIVE,
+  type ArchiveMark,
+  ArchiveMeter,
+  type BackupDescription,
+  NEW_ARCHIVE,
+  PendingBackup,
+} from './folder.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
 const ATTEMPTS = 3

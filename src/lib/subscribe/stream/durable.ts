@@ -94,7 +94,9 @@ export function limitBackup(
   const isWithinLimit = count > 0 && count <= max
   if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
 
-  warn(`The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`)
+  warn(
+    `The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`,
+  )
   return max
 }
 

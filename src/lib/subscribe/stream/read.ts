@@ -30,7 +30,12 @@ export async function readStream(
     const {info, acknowledged} = await openDurable(api, stream, durable, flags, notice)
     const origin = {stream, consumer: durable, acknowledged}
     const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
-    intake = new Intake({...limits, count, subjects: [`${stream} > ${durable}`]}, origin, sink, interrupt)
+    intake = new Intake(
+      {...limits, count, subjects: [`${stream} > ${durable}`]},
+      origin,
+      sink,
+      interrupt,
+    )
     intake.begin()
 
     const untilEmpty = flags['terminate-at-end']

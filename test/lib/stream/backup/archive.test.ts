@@ -84,7 +84,7 @@ describe('a pending backup', () => {
     const backup = new PendingBackup(folder)
     writeFileSync(backup.partialPath, 'abc')
     expect(() => readDescription(folder)).toThrow(NotFoundError)
-    await backup.complete(description, () => {})
+    await backup.complete(description, 'stream.tar.s2', () => {})
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
     expect(readDescription(folder)).toMatchObject(description)
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('abc')
@@ -102,7 +102,7 @@ describe('a pending backup', () => {
     const folder = temporaryFolder()
     const first = new PendingBackup(folder)
     writeFileSync(first.partialPath, 'one')
-    await first.complete(description, () => {})
+    await first.complete(description, 'stream.tar.s2', () => {})
 
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'half')
@@ -122,9 +122,17 @@ describe('a pending backup', () => {
 
     const second = new PendingBackup(folder)
     writeFileSync(second.partialPath, 'two')
-    await second.complete({...description, config: {name: 'SECOND'}} as BackupDescription, () => {})
+    await second.complete(
+      {...description, config: {name: 'SECOND'}} as BackupDescription,
+      'stream.tar.s2',
+      () => {},
+    )
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('two')
-    await first.complete({...description, config: {name: 'FIRST'}} as BackupDescription, () => {})
+    await first.complete(
+      {...description, config: {name: 'FIRST'}} as BackupDescription,
+      'stream.tar.s2',
+      () => {},
+    )
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('one')
     expect(readDescription(folder).config.name).toBe('FIRST')
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])

@@ -8,13 +8,7 @@ import {unreachable} from '../../../jetstream/pages.ts'
 import {listReachableStreams, type StreamInfo} from '../../../jetstream/streams.ts'
 import {fileKey} from '../../../os/platform.ts'
 import {bytes, number} from '../../../output/human.ts'
-import {
-  asError,
-  type BackupFailure,
-  type BackupProblem,
-  eachStream,
-  listFailures,
-} from '../each.ts'
+import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */

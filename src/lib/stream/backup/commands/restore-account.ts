@@ -8,18 +8,12 @@ import {forecastNewStream} from '../../../jetstream/loss/forecast.ts'
 import {type StreamConfig, streamNames} from '../../../jetstream/streams.ts'
 import {counted} from '../../../output/human.ts'
 import type {Text} from '../../../output/sanitize.ts'
-import {
-  asError,
-  type BackupFailure,
-  type BackupProblem,
-  eachStream,
-  listFailures,
-} from '../each.ts'
+import {tagsFlag} from '../../../system/flags.ts'
+import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
 import {backupFolders, readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {alreadyExists, prepareRestore} from '../prepare.ts'
 import {restoreWithProgress} from '../restore.ts'
-import {tagsFlag} from '../../../system/flags.ts'
 
 /** Number of streams whose origins are examined at the same time. */
 const CONCURRENCY = 4
@@ -60,7 +54,11 @@ export abstract class RestoreAccountCommand extends NatsCommand {
       const path = join(args.directory, folder)
       const saved = readDescription(path)
       const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags})}
-      await prepareRestore(api, {folder: path, backup, savedName: saved.config.name}, {warn, signal})
+      await prepareRestore(
+        api,
+        {folder: path, backup, savedName: saved.config.name},
+        {warn, signal},
+      )
       return restoreWithProgress(api, path, backup, {log, notice, warn, signal, announcement})
     }
 

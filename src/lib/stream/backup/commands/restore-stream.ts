@@ -54,7 +54,11 @@ export abstract class RestoreStreamCommand extends NatsCommand {
 
     const api = await this.jetstream()
     await checkAbsent(api, config.name)
-    await prepareRestore(api, {folder, backup, savedName: saved.config.name}, {warn: this.warn, progress})
+    await prepareRestore(
+      api,
+      {folder, backup, savedName: saved.config.name},
+      {warn: this.warn, progress},
+    )
 
     const forecasts = [await forecastNewStream(api, config)]
     const announcement = await this.announceLoss(
