@@ -186,6 +186,7 @@ describe('an empty value', () => {
       'stream edit --republish-source',
       'stream edit --republish-destination',
       'stream get --translate',
+      'stream grep --expression',
       'stream restore --cluster',
       'stream restore --tag',
       'stream view --translate',

@@ -11,4 +11,5 @@ export default class AccountBackup extends BackupAccountCommand {
     'account-backup --force',
     'account-backup --force --json > report.json',
   )
+  static override args = BackupAccountCommand.args
 }

@@ -10,4 +10,5 @@ export default class BackupAccount extends BackupAccountCommand {
     'account-backup --force',
     'account-backup --force --json > report.json',
   )
+  static override args = BackupAccountCommand.args
 }

@@ -12,4 +12,5 @@ The backup is restarted up to twice if no data arrives within --timeout, the con
     'ORDERS orders-backup',
     'ORDERS orders-backup --check --no-consumers',
   )
+  static override args = BackupStreamCommand.args
 }

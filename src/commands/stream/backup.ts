@@ -11,4 +11,5 @@ export default class StreamBackup extends BackupStreamCommand {
     'ORDERS orders-backup',
     'ORDERS orders-backup --check --no-consumers',
   )
+  static override args = BackupStreamCommand.args
 }

@@ -18,7 +18,7 @@ export default class StreamCat extends NatsCommand<StoredRecord> {
   static override description =
     `Stops at the last message present when the command started, unless --follow is given. Server restarts and leader changes cause no lost or repeated messages.
 
-A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a server. A name without a slash means the stream.
+A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a server. A stream takes precedence over a folder of the same name.
 
 --json prints one JSON object per line, which \`nats publish --ndjson\` can read.`
   static override examples = examples(

@@ -28,11 +28,11 @@ export default class StreamGrep extends NatsCommand<Line> {
   readonly impact = 'reads'
   static override summary = 'Search messages'
   static override description =
-    `PATTERN is a JavaScript regular expression. With --expression, only the messages that it selects are searched. By default only bodies are searched; --in selects headers (as "Name: value") and subjects.
+    `PATTERN is a JavaScript regular expression. By default only bodies are searched; --in selects headers (as "Name: value") and subjects. --expression selects the messages to search, and needs no PATTERN.
 
 --json-path searches the values at that path in JSON bodies; without PATTERN, any value there matches. Examples: .order.items[0].sku, .items[*].price, .["odd name"].x, .list[-1].
 
-A path, such as ./orders-backup, searches a backup from nats-server 2.15, without a server. A name without a slash means the stream.
+A path, such as ./orders-backup, searches a backup from nats-server 2.15, without a server. A stream takes precedence over a folder of the same name.
 
 The exit code is 1 if nothing matches.`
   static override examples = examples(

@@ -9,4 +9,5 @@ export default class StreamRestore extends RestoreStreamCommand {
     'orders-backup',
     'orders-backup --cluster east --tag ssd --replicas 3',
   )
+  static override args = RestoreStreamCommand.args
 }

@@ -75,7 +75,7 @@ describe('a restore sends nothing', () => {
     })
 
     test('if another stream stores a subject', async () => {
-      await server.client.createStream('OTHER', {subjects: ['*.b']})
+      await server.client.createStream('OTHER', {subjects: ['s.b']})
       await expectRefusal(server, [server.folder], 8, 'already stored by stream OTHER')
       await server.client.api('STREAM.DELETE.OTHER')
     })

@@ -8,4 +8,5 @@ export default class BackupRestoreAccount extends RestoreAccountCommand {
 
 An interrupt removes the incomplete stream and keeps the restored ones.`
   static override examples = examples('account-backup')
+  static override args = RestoreAccountCommand.args
 }

@@ -14,4 +14,5 @@ If a restore cannot be completed (a lost connection, an interrupt), the partial 
     'orders-backup --name ORDERS_COPY --subjects "copy.>"',
     'orders-backup --cluster east --tag ssd --replicas 3',
   )
+  static override args = RestoreStreamCommand.args
 }

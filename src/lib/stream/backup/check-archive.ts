@@ -1,6 +1,8 @@
 import {createHash} from 'node:crypto'
 import {CliError} from '../../base/errors.ts'
 import {quote} from '../../base/text.ts'
+import type {StreamConfig} from '../../jetstream/streams.ts'
+import type {ArchivedMessage} from './archive/format.ts'
 import {ArchiveInput, Damage} from './archive/input.ts'
 import {type ReadOptions, readArchive} from './archive/reader.ts'
 import type {BackupDescription} from './folder.ts'
@@ -29,10 +31,7 @@ export async function checkArchive(
     progress(size)
   }
 
-  const maxMessageSize = Number(config.max_msg_size ?? 0)
-  const checked = await (isNew
-    ? checkEntries(path, {onRead, maxMessageSize})
-    : checkTar(path, onRead))
+  const checked = await (isNew ? checkEntries(path, config, onRead) : checkTar(path, onRead))
   if (archive && archive.digest !== `SHA-256=${hash.digest('base64url')}`) {
     throw new CliError('the archive was modified after the backup: its digest differs')
   }
@@ -40,12 +39,28 @@ export async function checkArchive(
   return checked
 }
 
-async function checkEntries(path: string, options: ReadOptions): Promise<CheckedArchive> {
+async function checkEntries(
+  path: string,
+  config: StreamConfig,
+  onRead: ReadOptions['onRead'],
+): Promise<CheckedArchive> {
   const pushConsumers: string[] = []
-  for await (const entry of readArchive(path, options)) {
+  for await (const entry of readArchive(path, {onRead})) {
     if (entry.kind === 'consumer' && entry.config.deliver_subject) pushConsumers.push(entry.name)
+    if (entry.kind === 'message') checkSize(entry, Number(config.max_msg_size ?? 0))
   }
   return {pushConsumers}
+}
+
+/** The limit may have been lowered after the message was stored. That is no damage. */
+function checkSize({sequence, headers, body}: ArchivedMessage, limit: number): void {
+  const size = headers.length + body.length
+  if (limit <= 0 || size <= limit) return
+
+  throw new CliError(
+    `message ${sequence} has ${size} bytes, and exceeds the maximum message size of the stream, ${limit}`,
+    {hint: 'raise max_msg_size in a copy of backup.json, and pass that file with --config'},
+  )
 }
 
 /** Only servers know the files in the older format, so this checks the checksums and the end. */
