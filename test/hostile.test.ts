@@ -589,6 +589,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     ],
   ],
   'account:backup': [[[`/${SLY}/x`, '-f']]],
+  'backup:account': [[[`/${SLY}/x`, '-f']]],
   'account:info': [[[...FAULT]], [['-s', 'LIAR']]],
   'account:report:connections': [
     [['--state', 'all']],
