@@ -20,7 +20,8 @@ const PLACES = {
     auth:account:imports:kv prefix, auth:account:exports:add name, auth:account:exports:add subject,
     auth:account:imports:add name, auth:account:keys:add role, auth:account:mappings source,
     auth:account:mappings weight, auth:account:mappings cluster, auth:user:add name, auth:init name,
-    auth:account:imports:kv bucket, service:serve name, service:serve --endpoint, apply --account, diff --account`,
+    auth:account:imports:kv bucket, service:serve name, service:serve --endpoint, apply --account, diff --account,
+    backup:lookup values`,
   consumer: 'consumer, consumer:copy source, CONSUMER, subscribe --durable',
   group: 'group',
   peer: 'peer, --preferred',
@@ -47,14 +48,14 @@ const PLACES = {
     auth:operator:restore input, auth:operator:backup output, auth:operator:import token, auth:operator:import key,
     auth:account:query output, auth:explain target, auth:nkey key, auth:nkey recipient, auth:nkey sender,
     auth:nkey signature, plugins:run arguments, --schema, --reply-schema, file, archive, files, plan, command,
-    FILE, PATH, LOCATION, object:put file`,
+    FILE, PATH, LOCATION, object:put file, keyfile`,
   'auth account': 'auth account, auth:account ACCOUNT, auth:account:imports:kv source',
   role: 'auth:account:keys key, auth ROLE',
   user: 'auth:user name',
   service: 'service',
   instance: 'service id, service --id',
   endpoint: 'endpoint',
-  folder: 'stream:restore file, dir, directory, target, FOLDER, DIRECTORY',
+  folder: 'stream:restore file, backup:edit source, dir, directory, target, FOLDER, DIRECTORY',
 }
 type NameKind = keyof typeof PLACES
 

@@ -60,6 +60,7 @@ const GROUPS = {
     'object',
     'counter',
     'dead-letters',
+    'backup',
     'export',
     'diff',
     'apply',

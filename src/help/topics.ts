@@ -18,6 +18,7 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   'auth:operator': {aliases: ['o', 'op'], summary: 'Manage operators'},
   'auth:operator:keys': {aliases: ['sk', 's'], summary: 'Manage operator signing keys'},
   'auth:user': {aliases: ['u', 'usr', 'users'], summary: 'Manage users'},
+  backup: {aliases: [], summary: 'Back up, restore, inspect and edit streams'},
   bench: {aliases: [], summary: 'Run benchmarks'},
   'bench:js': {aliases: [], summary: 'Benchmark JetStream'},
   'bench:js:get': {aliases: [], summary: 'Benchmark direct gets'},

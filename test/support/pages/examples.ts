@@ -65,6 +65,9 @@ const ALONE = /nats bench|server (install|run|exec|generate)|restore|incident\.z
 const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup account-backup --force &&
   nats stream rm ORDERS --force`
 
+/** Examples that read the backup of the stream without a server. */
+const OFFLINE = /nats backup (validate|info|edit) /
+
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
 
@@ -80,7 +83,7 @@ export async function testClusteredExamples(): Promise<void> {
 
 /** Whether an example can run in `nats shell`. */
 const isForShell = (example: string) =>
-  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE].some((other) => other.test(example))
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE].some((other) => other.test(example))
 
 /**
  * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
@@ -203,6 +206,14 @@ async function run(
 
   if (example.includes('restore')) {
     await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
+  }
+
+  if (OFFLINE.test(example)) {
+    await nats('stream backup ORDERS orders-backup', {
+      home,
+      cwd: home,
+      env: {...env, NATS_URL: url},
+    })
   }
 
   if (/ incident\.zip/.test(example) && !example.includes('gather')) {

@@ -1,0 +1,50 @@
+import {UsageError} from '../../lib/base/errors.ts'
+import {NatsCommand} from '../../lib/command.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
+import {editBackup} from '../../lib/stream/backup/edit/edit.ts'
+import {createFilter} from '../../lib/stream/backup/edit/filters.ts'
+import {editFlags} from '../../lib/stream/backup/edit/flags.ts'
+import {renderEditReport} from '../../lib/stream/backup/edit/report.ts'
+import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
+
+export default class BackupEdit extends NatsCommand {
+  readonly impact = 'reads'
+  static override summary = 'Write a filtered or obfuscated copy of a backup'
+  static override description =
+    `Needs no server, and does not change the source, which must be from nats-server 2.15 or later. The target appears when it is complete.
+
+A message must pass all kinds of filters. Repeated values of one flag are alternatives, and an exclusion wins. Messages keep their sequences, and consumers their positions, unless --renumber is given.
+
+--obfuscate writes the secret and the original names to TARGET.keys.json. Keep that file to yourself; \`nats backup lookup\` reads it.`
+  static override examples = examples(
+    "orders-backup eu-backup --subject 'orders.eu.>' --after 24h",
+    'orders-backup newest-backup --last-per-subject 1 --renumber',
+    'orders-backup shared-backup --obfuscate',
+  )
+  static override args = {
+    source: Args.string({description: 'Folder with the backup', required: true}),
+    target: Args.string({description: 'New or empty folder for the copy', required: true}),
+  }
+  static override flags = {...editFlags, progress: progressFlag}
+  static override contradictions = [{'kv-compact': ['last-per-subject'] as const}]
+
+  async run() {
+    const {args, flags} = await this.parse(BackupEdit)
+    if (flags['last-per-subject'] === 0) {
+      throw new UsageError('--last-per-subject must be at least 1')
+    }
+    const filter = createFilter(flags)
+
+    this.finishChanges()
+    const source = new StoredBackup(args.source, {
+      progress: flags.progress,
+      log: (text) => this.log(text),
+      signal: this.interrupt,
+    })
+    const {version} = this.config
+    const report = await editBackup(source, {target: args.target, filter, flags, version})
+
+    this.log(renderEditReport(report))
+    return report
+  }
+}

@@ -1,0 +1,42 @@
+import {NatsCommand} from '../../lib/command.ts'
+import {Args, examples, Flags} from '../../lib/flags/flags.ts'
+import {readContents} from '../../lib/stream/backup/inspect/contents.ts'
+import {renderContents, renderSubjects} from '../../lib/stream/backup/inspect/render.ts'
+import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
+
+export default class BackupInfo extends NatsCommand {
+  readonly impact = 'reads'
+  static override summary = 'Show the configuration and contents of a backup'
+  static override description =
+    `Reads the whole archive, without a server, and counts its messages, subjects and consumers.
+
+The backup must be from nats-server 2.15 or later.`
+  static override examples = examples('orders-backup', 'orders-backup --subjects --json')
+  static override args = {
+    directory: Args.string({description: 'Folder with the backup', required: true}),
+  }
+  static override flags = {
+    subjects: Flags.boolean({summary: 'List the subjects with their numbers of messages'}),
+    progress: progressFlag,
+  }
+
+  async run() {
+    const {args, flags} = await this.parse(BackupInfo)
+    const backup = new StoredBackup(args.directory, {
+      progress: flags.progress,
+      log: (text) => this.log(text),
+      signal: this.interrupt,
+    })
+
+    backup.announce('Reading')
+    const contents = await readContents(backup, {withSubjects: flags.subjects})
+
+    const {config, subjects} = contents
+    this.log(renderContents(args.directory, contents))
+    if (subjects && contents.messages > 0) {
+      this.log()
+      this.log(() => renderSubjects(config.name, subjects))
+    }
+    return contents
+  }
+}

@@ -1,0 +1,39 @@
+import {NatsCommand} from '../../lib/command.ts'
+import {Args, examples} from '../../lib/flags/flags.ts'
+import {readContents} from '../../lib/stream/backup/inspect/contents.ts'
+import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
+
+export default class BackupValidate extends NatsCommand {
+  readonly impact = 'reads'
+  static override summary = 'Check that a backup is complete and undamaged'
+  static override description =
+    `Reads the whole archive, without a server, and checks its checksums and the rules that a server applies in a restore. An error names the last good entry.
+
+The backup must be from nats-server 2.15 or later.`
+  static override examples = examples('orders-backup')
+  static override args = {
+    directory: Args.string({description: 'Folder with the backup', required: true}),
+  }
+  static override flags = {progress: progressFlag}
+
+  /** `entries` includes the state and the end mark. Without messages, the sequences are 0. */
+  async run() {
+    const {args, flags} = await this.parse(BackupValidate)
+    // The exit code is the result, also if the reader of stdout exits.
+    this.finishChanges()
+    const backup = new StoredBackup(args.directory, {
+      progress: flags.progress,
+      log: (text) => this.log(text),
+      signal: this.interrupt,
+    })
+
+    backup.announce('Validating')
+    const contents = await readContents(backup)
+
+    const {config, entries, consumers, messages, num_subjects, first_seq, last_seq} = contents
+    const counts = `${entries} entries, ${consumers.length} consumers, ${messages} messages, ${num_subjects} subjects`
+    const range = messages > 0 ? `sequences ${first_seq} to ${last_seq}` : 'no messages'
+    this.log(`OK: ${counts}, ${range}`)
+    return {stream: config.name, entries, consumers, messages, num_subjects, first_seq, last_seq}
+  }
+}

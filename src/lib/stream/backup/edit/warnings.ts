@@ -1,0 +1,46 @@
+import {type Integer, readInteger} from '../../../base/integers.ts'
+import type {StreamConfig, StreamState} from '../../../jetstream/streams.ts'
+import {bytes, counted, number, span} from '../../../output/human.ts'
+import type {EditFlags} from './flags.ts'
+
+type EditResult = {
+  before: StreamConfig
+  config: StreamConfig
+  restored: StreamState
+  droppedMarkers: number
+  flags: EditFlags
+}
+
+/** Says where a restored stream will differ from what the report suggests. */
+export function listWarnings(result: EditResult): string[] {
+  const {before, config, restored, droppedMarkers, flags} = result
+  const warnings = listExceededLimits(config, restored).map(
+    (limit) => `the stream's limit of ${limit} will remove messages in a restore`,
+  )
+
+  if (config.retention === 'interest' && restored.messages > 0 && restored.consumer_count === 0) {
+    warnings.push('an interest stream without consumers does not keep its messages')
+  }
+  if (droppedMarkers > 0) {
+    warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may be back`)
+  }
+  if (flags.renumber && config.mirror) {
+    warnings.push('the sequences of this mirror are no longer those of its origin')
+  }
+  if (config.max_msg_size !== before.max_msg_size) {
+    warnings.push(`max_msg_size was raised to ${config.max_msg_size} for the hashed headers`)
+  }
+  return warnings
+}
+
+function listExceededLimits(config: StreamConfig, state: StreamState): string[] {
+  const age = state.messages > 0 ? (Date.now() - Date.parse(state.first_ts ?? '')) * 1e6 : 0
+  const limits: [Integer, Integer, (limit: Integer) => string][] = [
+    [state.messages, readInteger(config.max_msgs), (limit) => `${number(limit)} messages`],
+    [state.bytes, readInteger(config.max_bytes), bytes],
+    [age, readInteger(config.max_age), span],
+  ]
+  return limits
+    .filter(([value, limit]) => limit > 0 && value > limit)
+    .map(([, limit, format]) => format(limit))
+}
