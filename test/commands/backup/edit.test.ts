@@ -42,8 +42,10 @@ async function prepare() {
     await run('stream restore copy')
 
     const {config, state} = await client.api(`STREAM.INFO.${report.stream}`)
-    const {first_ts, last_ts, ...counts} = report.restored
-    if (!report.warnings.join().includes('messages')) expect(state).toMatchObject(counts)
+    const {first_ts, last_ts, first_seq, ...counts} = report.restored
+    expect(state).toMatchObject(counts)
+    // A stream that never had a message begins at 0 or 1.
+    expect(state.first_seq || 1).toBe(first_seq || 1)
     return {report, config, state}
   }
 
@@ -77,7 +79,11 @@ async function prepareOrders(config: object = {}) {
       priority_policy: 'overflow',
     },
   })
-  await setup.nc.request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH', '{"group":"primary"}')
+  await setup.nc.request(
+    '$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH',
+    '{"batch":1,"group":"primary"}',
+    {timeout: 10_000},
+  )
   return setup
 }
 
@@ -110,17 +116,22 @@ test('--after includes its nanosecond, and --before does not', async () => {
 })
 
 test.each([
-  ['--subject orders.europe', 5],
-  ['--subject none', 0],
-])('--renumber %s begins at 1, also in a stream with a first sequence', async (flags, count) => {
+  ['--subject orders.europe', 'memory', 5],
+  ['--subject orders.europe', 'file', 5],
+  ['--subject none', 'memory', 0],
+  ['--subject none', 'file', 0],
+])('--renumber %s begins at 1 in %s, whatever first_seq was', async (flags, storage, count) => {
   const {createStream, store, edit, list} = await prepare()
-  await createStream('ORDERS', {first_seq: 1000, storage: 'memory'})
+  await createStream('ORDERS', {first_seq: 1000, storage})
   await store(ORDERS)
   const before = (await list('ORDERS')).filter(({subject}) => flags.endsWith(subject))
 
   const {state} = await edit('ORDERS', `${flags} --renumber`)
   expect(state.last_seq).toBe(count)
   expect(await list('ORDERS')).toEqual(before.map((message, i) => ({...message, seq: i + 1})))
+
+  await store([{subject: 'orders.next'}])
+  expect((await list('ORDERS')).at(-1)).toMatchObject({subject: 'orders.next', seq: count + 1})
 })
 
 test('sequences of 64 bits are exact', async () => {
@@ -155,12 +166,18 @@ test('obfuscation leaves no name or content, and lookup finds the names', async 
   const customer = /Customer: (\w+)/.exec(atob(first.hdrs))?.[1]
   expect(atob(first.data)).toBe('\0'.repeat('first apple'.length))
   expect(
-    await run(`backup lookup copy.keys.json ${report.stream} ${first.subject} ${consumer} ${customer}`),
+    await run(
+      `backup lookup copy.keys.json ${report.stream} ${first.subject} ${consumer} ${customer}`,
+    ),
   ).toBe('ORDERS\norders.europe\nDISPATCH\nalice\n')
 
   const secret = Buffer.from(JSON.parse(String(file('copy.keys.json'))).secret, 'base64')
   const digest = createHmac('sha256', secret).update('ORDERS').digest('hex')
-  expect(report.stream).toBe(BigInt(`0x${digest.slice(0, 20)}`).toString(32).padStart(16, '0'))
+  expect(report.stream).toBe(
+    BigInt(`0x${digest.slice(0, 20)}`)
+      .toString(32)
+      .padStart(16, '0'),
+  )
 
   const again = await json('backup edit source again --obfuscation-key copy.keys.json --last-seq 1')
   expect(again.stream).toBe(report.stream)
@@ -175,28 +192,21 @@ test('limits that obfuscated messages exceed do not prevent a restore', async ()
   await store([1, 2, 3].map((i) => ({subject: 's.a', body: 'x', headers: {A: String(i)}})))
 
   const {report, state} = await edit('S', '--obfuscate')
-  console.log(report.warnings, state)
+  expect(report.warnings).toEqual([
+    "the copy exceeds the stream's limit of 200 B, which can remove messages",
+    'max_msg_size was raised to 34 for the hashed headers',
+  ])
   expect(state.messages).toBe(3)
-})
-
-test('an interest stream without its consumers', async () => {
-  const {createStream, store, edit, api} = await prepare()
-  await createStream('S', {retention: 'interest'})
-  await api('CONSUMER.CREATE.S.C', {stream_name: 'S', config: {durable_name: 'C', ack_policy: 'explicit'}})
-  await store([{subject: 's.a'}])
-
-  const {report, state} = await edit('S', '--renumber')
-  console.log(report.warnings, state)
 })
 
 test('an obfuscated counter can be incremented', async () => {
   const {createStream, edit, list, run} = await prepare()
   await createStream('HITS', {allow_msg_counter: true, allow_direct: true})
-  await run('counter increment hits.home 5 --stream HITS')
+  await run('counter increment hits.home 5')
 
   const {report} = await edit('HITS', '--obfuscate')
   const [{subject}] = await list(report.stream)
-  expect(await run(`counter increment ${subject} 2 --stream ${report.stream}`)).toContain('7')
+  expect(await run(`counter increment ${subject} 2`)).toContain('7')
 })
 
 async function prepareBucket() {

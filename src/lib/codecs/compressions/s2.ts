@@ -18,6 +18,9 @@ const IDENTIFIERS = [IDENTIFIER, S2_IDENTIFIER]
 /** The maximum size of a chunk in Snappy. */
 export const CHUNK_BYTES = 65536
 
+/** Provides the memory for uncompressed data. */
+export type Allocate = (size: number) => Buffer
+
 export const s2 = {
   decompress(body: Buffer, limit: number) {
     return isStream(body) ? readStream(body, limit) : readBlock(body, limit)
@@ -56,12 +59,17 @@ function createChunk(type: number, content: Uint8Array, data: Uint8Array): Buffe
  * @param content what follows the type and the length
  * @throws Error for damaged data, or a block of more than `limit` bytes
  */
-export function readChunk(type: number, content: Buffer, limit: number): Buffer {
+export function readChunk(
+  type: number,
+  content: Buffer,
+  limit: number,
+  allocate?: Allocate,
+): Buffer {
   if (type > LAST_RESERVED) return Buffer.alloc(0)
   if (type > UNCOMPRESSED || content.length < 4) throw new Error('it is damaged')
 
   const stored = content.subarray(4)
-  const data = type === COMPRESSED ? readBlock(stored, limit) : stored
+  const data = type === COMPRESSED ? readBlock(stored, limit, allocate) : stored
   if (checksum(data) !== content.readUInt32LE(0)) throw new Error('its checksum is wrong')
   return data
 }
@@ -88,12 +96,16 @@ function readStream(body: Buffer, limit: number): Buffer {
 }
 
 /** Reads a block: its size, and then literals and copies of earlier output. */
-export function readBlock(block: Buffer, limit: number): Buffer {
+export function readBlock(
+  block: Buffer,
+  limit: number,
+  allocate: Allocate = Buffer.allocUnsafe,
+): Buffer {
   const input = new Input(block)
   const size = input.varint()
   if (size > limit) throw tooLarge()
 
-  const output = Buffer.allocUnsafe(size)
+  const output = allocate(size)
   let end = 0
   let offset = 0
 

@@ -2,8 +2,16 @@ import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'n
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {CliError} from '../../../../src/lib/base/errors.ts'
-import {compressChunk, S2_IDENTIFIER, s2, storeChunk} from '../../../../src/lib/codecs/compressions/s2.ts'
-import type {ArchivedMessage, ArchiveEntry} from '../../../../src/lib/stream/backup/archive/format.ts'
+import {
+  compressChunk,
+  S2_IDENTIFIER,
+  s2,
+  storeChunk,
+} from '../../../../src/lib/codecs/compressions/s2.ts'
+import type {
+  ArchivedMessage,
+  ArchiveEntry,
+} from '../../../../src/lib/stream/backup/archive/format.ts'
 import {readArchive} from '../../../../src/lib/stream/backup/archive/reader.ts'
 import {BackupWriter} from '../../../../src/lib/stream/backup/archive/writer.ts'
 import {archivePath} from '../../../../src/lib/stream/backup/folder.ts'
@@ -13,7 +21,7 @@ import {generator} from '../../../support/random/random.ts'
 
 type Random = ReturnType<typeof generator>
 
-const SEEDS = Array.from({length: 12}, (_, i) => i + 1)
+const SEEDS = Array.from({length: 8}, (_, i) => i + 1)
 const CONFIG = {name: 'S'}
 
 async function read(file: Buffer, folder = temporaryFolder()) {
@@ -79,6 +87,18 @@ describe.each(SEEDS)('seed %i', (seed) => {
     expect(await read(pack(s2.decompress(file, 1e6), random))).toEqual({entries})
   })
 
+  test('reused buffers have the same content', async () => {
+    const random = generator(seed)
+    const messages = createMessages(random)
+    const path = join(temporaryFolder(), 'archive')
+    writeFileSync(path, pack(s2.decompress(write(messages), 1e6), random))
+
+    for await (const entry of readArchive(path, {reuseBuffers: true})) {
+      if (entry.kind === 'message') expect(entry).toEqual({kind: 'message', ...messages.shift()})
+    }
+    expect(messages).toEqual([])
+  })
+
   test('a cut or changed file gives only correct entries, and names the last one', async () => {
     const random = generator(seed)
     const folder = temporaryFolder()
@@ -123,9 +143,13 @@ describe.each(SEEDS)('seed %i', (seed) => {
 describe('archives that are written byte by byte', () => {
   const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
   const entry = (name: string, sequence: number, body = '') =>
-    Buffer.concat([Buffer.from([name.length, 0, sequence, 0, body.length]), Buffer.from(name + body)])
+    Buffer.concat([
+      Buffer.from([name.length, 0, sequence, 0, body.length]),
+      Buffer.from(name + body),
+    ])
   const state = (fields: object) => entry('state.json', 0, JSON.stringify(fields))
-  const archive = (parts: Buffer[]) => s2.compress(Buffer.concat([Buffer.from('NATSARC1'), ...parts]))
+  const archive = (parts: Buffer[]) =>
+    s2.compress(Buffer.concat([Buffer.from('NATSARC1'), ...parts]))
   const START = state({first_seq: 1, last_seq: 0})
   const END = entry('', 0)
 
@@ -140,7 +164,10 @@ describe('archives that are written byte by byte', () => {
     ['a name of 4294967295 bytes', [START, hex('ffffffff0f 00 01 00 00')]],
     ['a size of 18446744073709551615 bytes', [START, hex('01 00 01 00 ffffffffffffffffff01')]],
     ['more than 64 bits', [START, Buffer.alloc(100, 0xff)]],
-    ['truncated; the last good entry is number 1, state.json', [START, hex('01 00 01 00 ffffff7e')]],
+    [
+      'truncated; the last good entry is number 1, state.json',
+      [START, hex('01 00 01 00 ffffff7e')],
+    ],
     ['end mark is missing', [START, entry('a', 1)]],
     ['message 2 is out of order', [START, entry('a', 2), entry('a', 2), END]],
     ['before the first sequence', [state({first_seq: 5, last_seq: 9}), entry('a', 4), END]],

@@ -1,5 +1,5 @@
 import {type FileHandle, open} from 'node:fs/promises'
-import {isStream, readChunk, S2_IDENTIFIER} from '../../../codecs/compressions/s2.ts'
+import {type Allocate, isStream, readChunk, S2_IDENTIFIER} from '../../../codecs/compressions/s2.ts'
 
 /** The largest block of S2. */
 const MAX_BLOCK_BYTES = 4 * 2 ** 20
@@ -8,6 +8,16 @@ const EMPTY: Buffer = Buffer.alloc(0)
 
 /** What is wrong with an archive. The reader adds the file and the last good entry. */
 export class Damage extends Error {}
+
+type OnRead = (piece: Buffer) => void
+
+function createReusedMemory(): Allocate {
+  let memory = EMPTY
+  return (size) => {
+    if (size > memory.length) memory = Buffer.allocUnsafe(size * 2)
+    return memory.subarray(0, size)
+  }
+}
 
 /** Reads the uncompressed bytes of an S2 file, and holds one chunk at a time. */
 export class ArchiveInput {
@@ -18,15 +28,19 @@ export class ArchiveInput {
   /** The type and length of the next chunk, which are read together with the previous one. */
   private head = EMPTY
   private readonly file: FileHandle
-  private readonly onRead: ((piece: Buffer) => void) | undefined
+  private readonly onRead: OnRead | undefined
+  private readonly allocateStored: Allocate
+  private readonly allocateData: Allocate
 
-  private constructor(file: FileHandle, onRead?: (piece: Buffer) => void) {
+  private constructor(file: FileHandle, onRead?: OnRead, reuseBuffers = false) {
     this.file = file
     this.onRead = onRead
+    this.allocateStored = reuseBuffers ? createReusedMemory() : Buffer.allocUnsafe
+    this.allocateData = reuseBuffers ? createReusedMemory() : Buffer.allocUnsafe
   }
 
-  static async open(path: string, onRead?: (piece: Buffer) => void): Promise<ArchiveInput> {
-    return new ArchiveInput(await open(path, 'r'), onRead)
+  static async open(path: string, onRead?: OnRead, reuseBuffers = false): Promise<ArchiveInput> {
+    return new ArchiveInput(await open(path, 'r'), onRead, reuseBuffers)
   }
 
   /** Bytes that `take` can return without reading. */
@@ -51,15 +65,13 @@ export class ArchiveInput {
   async read(length: number): Promise<Buffer> {
     if (length <= this.available) return this.take(length)
 
-    // The length may be wrong, so memory is only used for data that exists.
-    const parts: Buffer[] = []
-    for (let left = length; left > 0; ) {
+    // If the length is wrong, the part that is never written takes no memory.
+    const whole = Buffer.allocUnsafe(length)
+    for (let size = 0; size < length; ) {
       if (await this.isOver()) throw new Damage('it is truncated')
-      const part = this.take(Math.min(left, this.available))
-      parts.push(part)
-      left -= part.length
+      size += this.take(Math.min(length - size, this.available)).copy(whole, size)
     }
-    return Buffer.concat(parts)
+    return whole
   }
 
   /** Whether all data was taken. If not, at least one byte is available afterwards. */
@@ -87,7 +99,7 @@ export class ArchiveInput {
 
     this.head = content.subarray(length)
     try {
-      return readChunk(type, content.subarray(0, length), MAX_BLOCK_BYTES)
+      return readChunk(type, content.subarray(0, length), MAX_BLOCK_BYTES, this.allocateData)
     } catch {
       throw new Damage(`the block at byte ${offset} is corrupt`)
     }
@@ -95,7 +107,7 @@ export class ArchiveInput {
 
   /** Returns fewer bytes only at the end of the file. */
   private async readFile(length: number): Promise<Buffer> {
-    const buffer = Buffer.allocUnsafe(length)
+    const buffer = this.allocateStored(length)
     let size = 0
     while (size < length) {
       const {bytesRead} = await this.file.read(buffer, size, length - size)

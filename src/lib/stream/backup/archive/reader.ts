@@ -15,6 +15,11 @@ import {EntryParser, type RawEntry} from './parser.ts'
 export type ReadOptions = {
   /** Receives all bytes of the file in order, for progress and digests. */
   onRead?: (piece: Buffer) => void
+  /**
+   * Buffers are only valid until the next one is read. Without this, blocks that wait for garbage
+   * collection take about 30 MB.
+   */
+  reuseBuffers?: boolean
   /** The stream's `max_msg_size`. If it is positive, a larger message is an error. */
   maxMessageSize?: number
 }
@@ -37,8 +42,8 @@ export async function isNewFormat(path: string): Promise<boolean> {
 
 /**
  * Reads an archive of nats-server 2.15 in constant memory, and applies the rules of the server to
- * it. The buffers of an entry stay valid, but keep a block of the file in memory: copy them to keep
- * many.
+ * it. Without `reuseBuffers` the buffers of an entry stay valid, but keep a block of the file in
+ * memory: copy them to keep many.
  *
  * @throws CliError for the older format; for a damaged archive, after its good entries
  */
@@ -46,7 +51,7 @@ export async function* readArchive(
   path: string,
   options: ReadOptions = {},
 ): AsyncGenerator<ArchiveEntry, void> {
-  const input = await ArchiveInput.open(path, options.onRead)
+  const input = await ArchiveInput.open(path, options.onRead, options.reuseBuffers)
   const parser = new EntryParser(options.maxMessageSize)
   try {
     if (!(await readMagic(input))) {

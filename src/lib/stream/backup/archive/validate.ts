@@ -12,6 +12,7 @@ export type ArchiveSummary = {
   totals: MessageTotals
 }
 
+/** The buffers that the hooks receive are only valid during the call. */
 export type ValidateHooks = Pick<ReadOptions, 'onRead'> & {
   onMessage?: (message: ArchivedMessage) => void
 }
@@ -31,7 +32,7 @@ export async function validateArchive(
   const totals = new MessageTotals(config)
   const maxMessageSize = Number(config.max_msg_size ?? 0)
 
-  for await (const entry of readArchive(path, {onRead, maxMessageSize})) {
+  for await (const entry of readArchive(path, {onRead, maxMessageSize, reuseBuffers: true})) {
     if (entry.kind === 'state') declared = entry.state
     if (entry.kind === 'consumer') consumers.push(entry.name)
     if (entry.kind === 'message') {

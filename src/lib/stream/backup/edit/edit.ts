@@ -65,7 +65,8 @@ class EditedCopy {
 
   async copyEntries(onRead: (piece: Buffer) => void): Promise<void> {
     const maxMessageSize = Number(this.source.description.config.max_msg_size ?? 0)
-    for await (const entry of readArchive(this.source.path, {onRead, maxMessageSize})) {
+    const options = {onRead, maxMessageSize, reuseBuffers: true}
+    for await (const entry of readArchive(this.source.path, options)) {
       if (entry.kind === 'state') this.lastSequence = entry.state.last_seq
       if (entry.kind === 'consumer') this.copyConsumer(entry)
       if (entry.kind === 'message') this.copyMessage(entry)

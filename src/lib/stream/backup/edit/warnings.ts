@@ -15,12 +15,9 @@ type EditResult = {
 export function listWarnings(result: EditResult): string[] {
   const {before, config, restored, droppedMarkers, flags} = result
   const warnings = listExceededLimits(config, restored).map(
-    (limit) => `the stream's limit of ${limit} will remove messages in a restore`,
+    (limit) => `the copy exceeds the stream's limit of ${limit}, which can remove messages`,
   )
 
-  if (config.retention === 'interest' && restored.messages > 0 && restored.consumer_count === 0) {
-    warnings.push('an interest stream without consumers does not keep its messages')
-  }
   if (droppedMarkers > 0) {
     warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may be back`)
   }
