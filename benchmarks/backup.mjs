@@ -8,15 +8,15 @@ import {BIN, check, folder, machine, median, ROUNDS, run, startServer, timed} fr
 
 const SMALL = Number(process.env.MEGABYTES ?? 100)
 const SIZES = [SMALL, SMALL * 10]
-const BODY_BYTES = 1000
-const BATCH = 1000
+const BODY_BYTES = 10_000
+const BATCH = 500
 const SUBJECTS = 1000
 const OUTPUT = join(folder, 'output.json')
 const COMMANDS = [
   'validate SOURCE',
   'info SOURCE --subjects',
   'edit SOURCE copy',
-  'edit SOURCE copy --last-per-subject 10',
+  'edit SOURCE copy --last-per-subject 5',
   'edit SOURCE copy --obfuscate',
 ]
 
