@@ -66,6 +66,9 @@ const ALONE =
 const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup account-backup --force &&
   nats stream rm ORDERS --force`
 
+/** Examples that read the backup of the stream without a server. */
+const OFFLINE = /nats backup (validate|info|edit) /
+
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
 
@@ -81,7 +84,7 @@ export async function testClusteredExamples(): Promise<void> {
 
 /** Whether an example can run in `nats shell`. */
 const isForShell = (example: string) =>
-  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE].some((other) => other.test(example))
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE].some((other) => other.test(example))
 
 /**
  * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
@@ -204,6 +207,14 @@ async function run(
 
   if (/restore|\.\/orders-backup/.test(example)) {
     await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
+  }
+
+  if (OFFLINE.test(example)) {
+    await nats('stream backup ORDERS orders-backup', {
+      home,
+      cwd: home,
+      env: {...env, NATS_URL: url},
+    })
   }
 
   if (/ incident\.zip/.test(example) && !example.includes('gather')) {

@@ -45,7 +45,7 @@ async function checkEntries(
   onRead: ReadOptions['onRead'],
 ): Promise<CheckedArchive> {
   const pushConsumers: string[] = []
-  for await (const entry of readArchive(path, {onRead})) {
+  for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
     if (entry.kind === 'consumer' && entry.config.deliver_subject) pushConsumers.push(entry.name)
     if (entry.kind === 'message') checkSize(entry, Number(config.max_msg_size ?? 0))
   }

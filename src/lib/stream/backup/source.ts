@@ -39,7 +39,7 @@ async function readRange(path: string, range: Range, receiver: Receiver): Promis
   // A second pass needs no memory for the newest messages.
   let toSkip = last === undefined ? 0 : (await countMessages(path, hasSubject)) - last
 
-  for await (const entry of readArchive(path)) {
+  for await (const entry of readArchive(path, {reuseBuffers: true})) {
     if (entry.kind !== 'message') continue
     if (to && compare(entry, to) > 0) return
     if (from && compare(entry, from) < 0) continue
@@ -55,7 +55,7 @@ async function readRange(path: string, range: Range, receiver: Receiver): Promis
 
 async function countMessages(path: string, hasSubject: (subject: string) => boolean) {
   let count = 0
-  for await (const entry of readArchive(path)) {
+  for await (const entry of readArchive(path, {reuseBuffers: true})) {
     if (entry.kind === 'message' && hasSubject(entry.subject)) count++
   }
   return count
