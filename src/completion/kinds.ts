@@ -16,11 +16,13 @@ const PLACES = {
     server:mappings subject, stream --subjects, publish --reply, --republish-destination, --transform-destination,
     kv:add bucket, kv:create key, object:add bucket, context:add name, context:copy name, plugins:register name,
     server:check:exporter --host, server:request --host, server:run --cluster, server:exec --cluster,
+    stream:restore --name, backup:restore --name, backup:restore --subjects,
     auth:operator:add name, auth:operator:restore name, auth:operator:keys:rm key, auth:account:add account,
     auth:account:imports:kv prefix, auth:account:exports:add name, auth:account:exports:add subject,
     auth:account:imports:add name, auth:account:keys:add role, auth:account:mappings source,
     auth:account:mappings weight, auth:account:mappings cluster, auth:user:add name, auth:init name,
-    auth:account:imports:kv bucket, service:serve name, service:serve --endpoint, apply --account, diff --account`,
+    auth:account:imports:kv bucket, service:serve name, service:serve --endpoint, apply --account, diff --account,
+    backup:lookup values`,
   consumer: 'consumer, consumer:copy source, CONSUMER, subscribe --durable',
   group: 'group',
   peer: 'peer, --preferred',
@@ -48,14 +50,15 @@ const PLACES = {
     auth:account:query output, auth:explain target, auth:nkey key, auth:nkey recipient, auth:nkey sender,
     auth:nkey signature, jwt jwt, auth:jwt jwt,
     plugins:run arguments, --schema, --reply-schema, file, archive, files, plan, command,
-    FILE, PATH, LOCATION, object:put file`,
+    FILE, PATH, LOCATION, object:put file, keyfile`,
   'auth account': 'auth account, auth:account ACCOUNT, auth:account:imports:kv source',
   role: 'auth:account:keys key, auth ROLE',
   user: 'auth:user name',
   service: 'service',
   instance: 'service id, service --id',
   endpoint: 'endpoint',
-  folder: 'stream:restore file, dir, directory, target, FOLDER, DIRECTORY',
+  folder:
+    'stream:restore file, backup:restore:stream file, backup:edit source, dir, directory, target, FOLDER, DIRECTORY',
 }
 type NameKind = keyof typeof PLACES
 

@@ -41,8 +41,12 @@ const VALUES: {[name: string]: string | undefined} = {
   'stream copy source': 'ORDERS',
   'stream copy destination': 'NEW',
   'stream backup target': 'backup',
+  'backup stream target': 'backup',
   'consumer copy source': 'DISPATCH',
   'consumer copy destination': 'SECOND',
+  'backup directory': 'backups/QUEUE_COPY',
+  'backup edit source': 'backups/QUEUE_COPY',
+  'backup edit target': 'edited',
   'apply files': 'lower.yaml',
   'diff files': 'lower.yaml',
   'dead-letters id': '1',
@@ -113,6 +117,8 @@ const EXTRA: {[command: string]: string[]} = {
   'stream add': ['NEW --subjects new --defaults'],
   'stream restore': ['backups/QUEUE_COPY'],
   'account restore': ['backups'],
+  'backup restore stream': ['backups/QUEUE_COPY'],
+  'backup restore account': ['backups'],
   subscribe: ['--stream ORDERS --all --count 4', '--stream ORDERS --durable DISPATCH --count 2'],
 }
 

@@ -59,11 +59,15 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
  * Examples not to run in `nats shell`: it starts a new process for them, too, or they need files of
  * other commands.
  */
-const ALONE = /nats bench|server (install|run|exec|generate)|restore|incident\.zip|^[^n]|nats shell/
+const ALONE =
+  /nats bench|server (install|run|exec|generate)|restore|\.\/orders-backup|incident\.zip|^[^n]|nats shell/
 
 /** Creates backups of the stream and the account to restore. */
 const BACKUPS = `nats stream backup ORDERS orders-backup && nats account backup account-backup --force &&
   nats stream rm ORDERS --force`
+
+/** Examples that read the backup of the stream without a server. */
+const OFFLINE = /nats backup (validate|info|edit) /
 
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
@@ -80,7 +84,7 @@ export async function testClusteredExamples(): Promise<void> {
 
 /** Whether an example can run in `nats shell`. */
 const isForShell = (example: string) =>
-  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE].some((other) => other.test(example))
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE].some((other) => other.test(example))
 
 /**
  * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
@@ -201,8 +205,16 @@ async function run(
     }),
   }
 
-  if (example.includes('restore')) {
+  if (/restore|\.\/orders-backup/.test(example)) {
     await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
+  }
+
+  if (OFFLINE.test(example)) {
+    await nats('stream backup ORDERS orders-backup', {
+      home,
+      cwd: home,
+      env: {...env, NATS_URL: url},
+    })
   }
 
   if (/ incident\.zip/.test(example) && !example.includes('gather')) {
