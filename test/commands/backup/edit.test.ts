@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {s2} from '../../../src/lib/codecs/compressions/s2.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, type ToStore} from '../../support/servers/client.ts'
+import {connectTo, type ToStore, until} from '../../support/servers/client.ts'
 import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
 
 // A real server restores each edited backup.
@@ -79,11 +79,13 @@ async function prepareOrders(config: object = {}) {
       priority_policy: 'overflow',
     },
   })
-  await setup.nc.request(
-    '$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH',
-    '{"batch":1,"group":"primary"}',
-    {timeout: 10_000},
-  )
+  await setup.listen('delivered')
+  await setup.publish({
+    subject: '$JS.API.CONSUMER.MSG.NEXT.ORDERS.DISPATCH',
+    data: '{"batch":1,"group":"primary"}',
+    reply: 'delivered',
+  })
+  await until(async () => (await setup.api('CONSUMER.INFO.ORDERS.DISPATCH')).num_ack_pending > 0)
   return setup
 }
 

@@ -1,4 +1,4 @@
-import snappy from 'snappyjs'
+import {SnappyCompressor} from 'snappyjs/snappy_compressor.js'
 import type {Compression} from '../codec.ts'
 import {tooLarge} from './limit.ts'
 
@@ -38,19 +38,35 @@ export const s2 = {
 export const isStream = (data: Buffer): boolean =>
   IDENTIFIERS.some((identifier) => identifier.equals(data.subarray(0, identifier.length)))
 
-/** Creates a compressed chunk from at most CHUNK_BYTES. */
-export const compressChunk = (data: Uint8Array): Buffer =>
-  createChunk(COMPRESSED, snappy.compress(data), data)
+/** The type, the length and the checksum. */
+const HEAD_BYTES = 8
+/** Enough for a chunk of any data: Snappy adds at most a sixth. */
+export const MAX_CHUNK_BYTES = 2 * CHUNK_BYTES
+
+/**
+ * Creates a compressed chunk from at most CHUNK_BYTES.
+ *
+ * @param memory MAX_CHUNK_BYTES to reuse for the result. `snappy.compress` always allocates.
+ */
+export function compressChunk(data: Uint8Array, memory?: Buffer): Buffer {
+  const compressor = new SnappyCompressor(data)
+  const chunk = memory ?? Buffer.alloc(HEAD_BYTES + compressor.maxCompressedLength())
+  const length = compressor.compressToBuffer(chunk.subarray(HEAD_BYTES))
+  return writeHead(chunk.subarray(0, HEAD_BYTES + length), COMPRESSED, data)
+}
 
 /** Creates an uncompressed chunk, whose size depends only on the size of the data. */
-export const storeChunk = (data: Uint8Array): Buffer => createChunk(UNCOMPRESSED, data, data)
+export function storeChunk(data: Uint8Array, memory?: Buffer): Buffer {
+  const chunk = memory ?? Buffer.alloc(HEAD_BYTES + data.length)
+  chunk.set(data, HEAD_BYTES)
+  return writeHead(chunk.subarray(0, HEAD_BYTES + data.length), UNCOMPRESSED, data)
+}
 
-function createChunk(type: number, content: Uint8Array, data: Uint8Array): Buffer {
-  const head = Buffer.alloc(8)
-  head.writeUInt8(type)
-  head.writeUIntLE(content.length + 4, 1, 3)
-  head.writeUInt32LE(checksum(data), 4)
-  return Buffer.concat([head, content])
+function writeHead(chunk: Buffer, type: number, data: Uint8Array): Buffer {
+  chunk.writeUInt8(type)
+  chunk.writeUIntLE(chunk.length - 4, 1, 3)
+  chunk.writeUInt32LE(checksum(data), 4)
+  return chunk
 }
 
 /**

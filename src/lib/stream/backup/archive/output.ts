@@ -1,9 +1,10 @@
 import {writeSync} from 'node:fs'
-import {CHUNK_BYTES, compressChunk, storeChunk} from '../../../codecs/compressions/s2.ts'
+import {CHUNK_BYTES, compressChunk, MAX_CHUNK_BYTES, storeChunk} from '../../../codecs/compressions/s2.ts'
 
 /** Writes bytes to a file as S2 chunks. */
 export class ArchiveOutput {
   private readonly pending = Buffer.allocUnsafe(CHUNK_BYTES)
+  private readonly chunk = Buffer.allocUnsafe(MAX_CHUNK_BYTES)
   private size = 0
   private readonly file: number
   private position: number
@@ -29,8 +30,8 @@ export class ArchiveOutput {
 
   flush(): void {
     const data = this.pending.subarray(0, this.size)
-    const compressed = compressChunk(data)
-    const chunk = compressed.length < data.length ? compressed : storeChunk(data)
+    const compressed = compressChunk(data, this.chunk)
+    const chunk = compressed.length < data.length ? compressed : storeChunk(data, this.chunk)
     writeAt(this.file, chunk, this.position)
     this.position += chunk.length
     this.size = 0
