@@ -1,5 +1,10 @@
 import {writeSync} from 'node:fs'
-import {CHUNK_BYTES, compressChunk, MAX_CHUNK_BYTES, storeChunk} from '../../../codecs/compressions/s2.ts'
+import {
+  CHUNK_BYTES,
+  compressChunk,
+  MAX_CHUNK_BYTES,
+  storeChunk,
+} from '../../../codecs/compressions/s2.ts'
 
 /** Writes bytes to a file as S2 chunks. */
 export class ArchiveOutput {
