@@ -21,7 +21,7 @@ const PLACES = {
     auth:account:imports:add name, auth:account:keys:add role, auth:account:mappings source,
     auth:account:mappings weight, auth:account:mappings cluster, auth:user:add name, auth:init name,
     auth:account:imports:kv bucket, service:serve name, service:serve --endpoint, apply --account, diff --account,
-    backup:lookup values`,
+    backup:lookup values, backup:edit --header, backup:edit --exclude-header`,
   consumer: 'consumer, consumer:copy source, CONSUMER, subscribe --durable',
   group: 'group',
   peer: 'peer, --preferred',

@@ -107,7 +107,10 @@ test.each([
 
   expect(await list('ORDERS')).toEqual(before.filter(({seq}) => (kept as number[]).includes(seq)))
   expect(state.last_seq).toBe(7)
-  expect((await api('CONSUMER.INFO.ORDERS.DISPATCH')).delivered.consumer_seq).toBe(1)
+
+  // The server moves a consumer that is behind the first message up to it.
+  const {delivered} = await api('CONSUMER.INFO.ORDERS.DISPATCH')
+  expect(delivered.stream_seq).toBe(Math.max(1, state.first_seq - 1))
 })
 
 test('--after includes its nanosecond, and --before does not', async () => {
