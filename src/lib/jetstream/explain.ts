@@ -14,7 +14,7 @@ const SUBJECTS_OVERLAP = 10065
  * `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`.
  */
 const NAMES =
-  /^(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z]+\.([^.]+)(?:\.([^.]+))?/
+  /^(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z_]+\.([^.]+)(?:\.([^.]+))?/
 /** How long the error may be delayed. */
 const TIMEOUT_MS = 1000
 

@@ -60,6 +60,31 @@ export async function checkFeatures(api: JetStreamApi, requirements: Requirement
   if (requirements.length > 0) checkVersion(await jetstreamVersion(api), requirements)
 }
 
+/**
+ * Refuses a request that older servers do not know, and would not respond to.
+ *
+ * @param action `evacuating a stream`
+ * @throws CliError; as jetstreamVersion
+ */
+export async function requireServer(
+  api: JetStreamApi,
+  action: string,
+  version: string,
+): Promise<void> {
+  requireVersion(await jetstreamVersion(api), action, version)
+}
+
+/** As requireServer, for a known version. */
+export function requireVersion(server: string, action: string, version: string): void {
+  if (compareVersions(server, version) >= 0) return
+  throw new CliError(
+    `${action} needs nats-server ${version}; the server has version ${server.replace(/\.0$/, '')}`,
+    {
+      hint: 'update the servers; nothing was changed',
+    },
+  )
+}
+
 /** As checkFeatures, for a known version. */
 export function checkVersion(server: string, requirements: Requirement[]): void {
   const tooNew = newerThan(server, requirements)

@@ -1,7 +1,8 @@
-import {CliError, ExitCode, UsageError} from '../base/errors.ts'
-import {describeSource, type Settings} from '../connection/settings.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
 import type {PeerInfo} from '../jetstream/cluster-info.ts'
 import type {RaftGroup} from '../jetstream/step-down.ts'
+import {pickName} from '../output/ask.ts'
+import {isInputTerminal} from '../output/terminal.ts'
 import type {Answer} from './answer.ts'
 import {conform} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'
@@ -19,6 +20,12 @@ export type MetaGroup = {
 
 const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
 
+/** @param answer a JSZ response */
+export function isMetaLeader({server, data}: Answer): boolean {
+  const {leader} = conform(data.meta_cluster, META)
+  return leader !== '' && leader === server.name
+}
+
 /**
  * The group as its leader reports it; undefined without a leader.
  *
@@ -27,16 +34,13 @@ const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
  *   handle a request
  */
 export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
-  const led = answers.flatMap(({server, data}) => {
-    const meta = conform(data.meta_cluster, META)
-    return meta.leader !== '' && meta.leader === server.name ? [meta] : []
-  })
+  const led = answers.filter(isMetaLeader).map(({data}) => conform(data.meta_cluster, META))
   if (led.length <= 1) return led[0]
 
   const names = led.map(({name, leader}) => `${leader} (cluster ${name})`).toSorted()
   throw new CliError(`there are ${led.length} JetStream meta leaders: ${names.join(', ')}`, {
     exitCode: ExitCode.Conflict,
-    hint: 'their clusters share a system account, so any of them could handle the request; nothing was changed',
+    hint: 'their clusters share a system account, so any of them could handle the request; nothing was changed. If they have domains, choose one with --js-domain',
   })
 }
 
@@ -51,16 +55,46 @@ export async function readMetaGroup(
   {domain, ...options}: {expect?: number; maxSilence?: number; domain?: string} = {},
 ): Promise<MetaGroup & {running: string[]}> {
   const all = await collectAnswers(servers, {kind: 'JSZ', ...options})
-  const answers = all.answers.filter(({server}) => domain === undefined || server.domain === domain)
+  return toMetaGroup(
+    all.answers.filter(({server}) => domain === undefined || server.domain === domain),
+  )
+}
+
+/** As readMetaGroup, from JSZ responses. */
+export function toMetaGroup(answers: Answer[]): MetaGroup & {running: string[]} {
   const group = findMetaGroup(answers)
   if (group) return {...group, running: answers.map(({server}) => server.name)}
   if (answers.some(({data}) => data.meta_cluster)) {
-    throw new CliError('the JetStream cluster has no leader')
+    throw new CliError('the JetStream cluster has no leader', {
+      hint: 'start its missing servers; if most are lost for good, see nats server cluster rescue --help',
+    })
   }
 
   throw new CliError('there is no JetStream cluster here', {
     hint: 'a single server has no meta leader',
   })
+}
+
+/**
+ * The server that is given by its name or peer id, or selected from a list.
+ *
+ * @throws NotFoundError; UsageError if none is given without a terminal
+ */
+export async function pickMember(
+  group: MetaGroup,
+  given: string | undefined,
+): Promise<{name: string; peer: string}> {
+  const members = [{name: group.leader, peer: group.peer}, ...group.replicas]
+  const names = members.map(({name}) => name)
+  const hint = `its servers are ${names.join(', ')}`
+  if (given === undefined && !isInputTerminal()) {
+    throw new UsageError('missing argument SERVER', hint)
+  }
+
+  const wanted = given ?? (await pickName('Select a Server', names.toSorted()))
+  const found = members.find(({name, peer}) => name === wanted || peer === wanted)
+  if (!found) throw new NotFoundError(`the JetStream cluster has no server ${wanted}`, hint) 
+  return found
 }
 
 /**
@@ -74,13 +108,3 @@ export const metaLeadership = (servers: Servers, expect: number): RaftGroup => (
   subject: 'META.LEADER.STEPDOWN',
   cluster: () => readMetaGroup(servers, {expect}),
 })
-
-/** Refuses a JetStream domain or API prefix, which would send requests to a different group. */
-export function refuseForeignApi(settings: Settings): void {
-  for (const name of ['js-domain', 'js-api-prefix'] as const) {
-    const setting = settings[name]
-    if (!setting) continue
-    const problem = `${describeSource(setting, name)}: the system account only has the JetStream API of its own cluster`
-    throw new UsageError(problem, 'remove it, and connect to a server of the intended cluster')
-  }
-}

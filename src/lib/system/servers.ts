@@ -42,6 +42,8 @@ export type ServerSelection = {
   /** The host name or address that the server listens on. */
   host?: string
   cluster?: string
+  /** The JetStream domain. */
+  domain?: string
   /** Ignoring case. */
   tags?: string[]
 }
@@ -180,12 +182,13 @@ export const byNameOrId = (word: string): ServerSelection =>
  */
 export function withSelection(
   options: object,
-  {name, host, cluster, tags}: ServerSelection,
+  {name, host, cluster, domain, tags}: ServerSelection,
 ): object {
   const filter = {
     ...(name ? {server_name: name} : {}),
     ...(host ? {host} : {}),
     ...(cluster ? {cluster} : {}),
+    ...(domain ? {domain} : {}),
     ...(tags?.length ? {tags: tags.map((tag) => tag.toLowerCase())} : {}),
   }
   return Object.keys(filter).length > 0 ? {...options, ...filter, exact_match: true} : options
@@ -194,7 +197,7 @@ export function withSelection(
 /** Whether a server matches. Names match as a whole: `n1` is not `n10`. */
 export function isSelected(
   server: ServerInfo,
-  {name, id, host, cluster, tags = []}: ServerSelection,
+  {name, id, host, cluster, domain, tags = []}: ServerSelection,
 ): boolean {
   const own = server.tags.map((tag) => tag.toLowerCase())
   return (
@@ -202,6 +205,7 @@ export function isSelected(
     (!id || server.id === id) &&
     (!host || server.host === host) &&
     (!cluster || server.cluster === cluster) &&
+    (!domain || server.domain === domain) &&
     tags.every((tag) => own.includes(tag.toLowerCase()))
   )
 }
@@ -209,7 +213,7 @@ export function isSelected(
 /** `name N1, cluster C1, tag az:1` */
 const describeSelection = ({tags = [], ...select}: ServerSelection): string =>
   [
-    ...(['name', 'id', 'host', 'cluster'] as const).flatMap((field) =>
+    ...(['name', 'id', 'host', 'cluster', 'domain'] as const).flatMap((field) =>
       select[field] ? `${field} ${select[field]}` : [],
     ),
     ...tags.map((tag) => `tag ${tag}`),

@@ -9,7 +9,8 @@ import {purgeAccount} from '../../../lib/jetstream/loss/requests.ts'
 import {isName} from '../../../lib/jetstream/name.ts'
 import {bytes, counted} from '../../../lib/output/human.ts'
 import {conform} from '../../../lib/system/conform.ts'
-import {findMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
+import {findMetaGroup} from '../../../lib/system/meta.ts'
 import {accountId, collectAnswers, type Servers} from '../../../lib/system/servers.ts'
 
 const POLL_MS = 100
@@ -29,8 +30,11 @@ export default class ServerAccountPurge extends NatsCommand {
     const {account} = args
     if (!isName(account)) throw new UsageError(`${quote(account)} is not a valid account name`)
 
-    refuseForeignApi(await this.settings())
-    const servers = await this.servers()
+    const domain = readNamedDomain(await this.settings())
+    const system = await this.servers()
+    const api = await this.jetstream()
+    const servers = await selectDomain(system, api, domain)
+
     const id = await accountId(servers, account)
     const {streams, answered} = await streamsOfAccount(servers, id)
     const total = (field: keyof Content) =>
@@ -46,7 +50,6 @@ export default class ServerAccountPurge extends NatsCommand {
       flags,
     )
 
-    const api = await this.jetstream()
     await purgeAccount(api, id, announcement)
     this.log(`Purge operation on account ${account} initiated`)
     const left = await leftAfter(api.timeout, async () => {

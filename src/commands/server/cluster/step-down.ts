@@ -2,8 +2,9 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {examples, filterFlag, force} from '../../../lib/flags/flags.ts'
 import {stepDown} from '../../../lib/jetstream/step-down.ts'
 import {isInputTerminal} from '../../../lib/output/terminal.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
 import {tagsFlag} from '../../../lib/system/flags.ts'
-import {metaLeadership, readMetaGroup, refuseForeignApi} from '../../../lib/system/meta.ts'
+import {metaLeadership, readMetaGroup} from '../../../lib/system/meta.ts'
 
 export default class ServerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'
@@ -23,14 +24,17 @@ export default class ServerClusterStepDown extends NatsCommand {
 
   async run() {
     const {flags} = await this.parse(ServerClusterStepDown)
-    refuseForeignApi(await this.settings())
-    const servers = await this.servers()
+    const domain = readNamedDomain(await this.settings())
+    const system = await this.servers()
+    const api = await this.jetstream()
+    const servers = await selectDomain(system, api, domain)
+
     const {name: cluster, leader: previous, running} = await readMetaGroup(servers)
     if (isInputTerminal()) {
       await this.confirm(`Really make the meta leader ${previous} step down?`, flags)
     }
 
-    const leader = await stepDown(await this.jetstream(), metaLeadership(servers, running.length), {
+    const leader = await stepDown(api, metaLeadership(servers, running.length), {
       preferred: flags.host,
       flag: '--host',
       placement: {cluster: flags.cluster, tags: flags.tags},

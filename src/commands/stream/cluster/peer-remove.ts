@@ -6,6 +6,7 @@ import {listPeers} from '../../../lib/jetstream/cluster-info.ts'
 import type {LossPlan} from '../../../lib/jetstream/loss/announcement.ts'
 import {forecastRemovedReplica} from '../../../lib/jetstream/loss/replicas.ts'
 import {removeReplica} from '../../../lib/jetstream/loss/requests.ts'
+import {explainNoReplacement} from '../../../lib/jetstream/move/evacuate.ts'
 import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/jetstream/pick.ts'
 import {streamInfo} from '../../../lib/jetstream/streams.ts'
 import {pickName} from '../../../lib/output/ask.ts'
@@ -18,7 +19,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Move a stream replica off a server'
   static override description =
-    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force.'
+    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
   static override aliases = ['stream:cluster:pr']
   static override examples = ['<%= config.bin %> <%= command.id %> ORDERS east-2 --force']
   static override args = {
@@ -48,7 +49,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       const loss =
         forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
       throw new CliError(this.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`), {
-        hint: `add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
+        hint: `move it with nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)} (nats-server 2.15), or add replicas first: nats stream edit ${quoteForShell(stream)} --replicas 3; --force removes it with its messages`,
       })
     }
 
@@ -63,7 +64,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     const announcement = await this.announceLoss(plan, confirming)
 
     this.notice(`Removing peer "${peer}"`)
-    await removeReplica(api, stream, peer, announcement)
+    await explainNoReplacement(
+      removeReplica(api, stream, peer, announcement),
+      'no other server can take the replica; add one. With nats-server 2.15, nats stream cluster evacuate removes a replica only after it is copied',
+    )
 
     this.reportDeletion(`Requested removal of peer "${peer}"`)
     return result

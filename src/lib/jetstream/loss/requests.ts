@@ -93,6 +93,36 @@ export async function removeReplica(
   await api.request(`STREAM.PEER.REMOVE.${stream}`, {peer})
 }
 
+/** Begins to copy a replica to another server, and then to remove it. */
+export async function evacuateStream(
+  api: JetStreamApi,
+  stream: string,
+  peer: string,
+  announcement: Announcement,
+): Promise<void> {
+  announcement.check(stream)
+  await api.request(`STREAM.PEER.EVACUATE.${stream}`, {peer})
+}
+
+export async function evacuateConsumer(
+  api: JetStreamApi,
+  {stream, consumer, peer}: {stream: string; consumer: string; peer: string},
+  announcement: Announcement,
+): Promise<void> {
+  announcement.check(stream)
+  await api.request(`CONSUMER.PEER.EVACUATE.${stream}.${consumer}`, {peer})
+}
+
+/** Returns to the previous configuration, including its retention policy. */
+export async function cancelMove(
+  api: JetStreamApi,
+  stream: string,
+  announcement: Announcement,
+): Promise<void> {
+  announcement.check(stream)
+  await api.request(`STREAM.CANCEL_MOVE.${stream}`)
+}
+
 /**
  * Creates or updates a consumer. Commands use `putConsumer`, which checks the configuration.
  *
@@ -142,6 +172,16 @@ export async function removeServer(
 ): Promise<void> {
   announcement.check(ALL_STREAMS)
   await api.request('SERVER.REMOVE', {peer: name, peer_id: peer})
+}
+
+/** Also drops replicas that no other server can take. Needs the system account. */
+export async function evacuateServer(
+  api: JetStreamApi,
+  {name, peer}: {name: string; peer: string},
+  announcement: Announcement,
+): Promise<void> {
+  announcement.check(ALL_STREAMS)
+  await api.request('SERVER.EVACUATE', {peer: name, peer_id: peer})
 }
 
 /** Deletes all streams of an account. Needs the system account. */

@@ -1,0 +1,62 @@
+import {CliError} from '../../../lib/base/errors.ts'
+import {quoteForShell} from '../../../lib/base/text.ts'
+import {NatsCommand} from '../../../lib/command.ts'
+import {examples} from '../../../lib/flags/flags.ts'
+import {ifPermitted} from '../../../lib/jetstream/api.ts'
+import {consumerGroup, pickConsumerInfo} from '../../../lib/jetstream/consumers.ts'
+import {evacuateConsumer} from '../../../lib/jetstream/loss/requests.ts'
+import {
+  type Evacuated,
+  explainNoReplacement,
+  finishEvacuation,
+} from '../../../lib/jetstream/move/evacuate.ts'
+import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/jetstream/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/jetstream/move/peers.ts'
+import {consumerArgs, offerAll, pickOptions} from '../../../lib/jetstream/pick.ts'
+import {requireServer} from '../../../lib/jetstream/requirements.ts'
+import {streamInfo} from '../../../lib/jetstream/streams.ts'
+
+export default class ConsumerClusterEvacuate extends NatsCommand {
+  readonly impact = 'writes'
+  static override summary = 'Move a consumer off a server, without losing its position'
+  static override description =
+    'The consumer moves to another server of its stream, so it must have fewer replicas than the stream; otherwise use `nats stream cluster evacuate`. Waits until the move has ended. Needs nats-server 2.15.'
+  static override examples = examples('ORDERS DISPATCH east-2 --force')
+  static override args = {...consumerArgs, peer: peerArg}
+  static override flags = {all: offerAll, ...moveFlags}
+
+  async run(): Promise<{stream: string; consumer: string} & Evacuated> {
+    const {args, flags} = await this.parse(ConsumerClusterEvacuate)
+    const api = await this.jetstream()
+    await requireServer(api, 'evacuating a consumer', MOVE_VERSION)
+
+    const {stream, consumer, info} = await pickConsumerInfo(api, args, pickOptions(flags))
+    const group = consumerGroup(api, stream, consumer)
+    const peer = await pickPeer(group.title, info.cluster, args.peer)
+    const begun = {stream, consumer, peer, evacuated: false}
+    const hasBegun = isLeaving(info.cluster, peer)
+
+    const hint = `a consumer can only move to another running server of its stream; move both: nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)}`
+    const own = listServers(info.cluster)
+    const available = listServers((await ifPermitted(streamInfo(api, stream)))?.cluster)
+    if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
+      throw new CliError(`${group.title} is on all servers of its stream`, {hint})
+    }
+
+    const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`
+    const announcement = await this.confirmChange({effect, streams: [stream], result: begun}, flags)
+
+    if (hasBegun) {
+      this.notice(`Consumer ${stream} > ${consumer} is already leaving "${peer}"`)
+    } else {
+      await explainNoReplacement(evacuateConsumer(api, begun, announcement), hint)
+      this.notice(`Requested evacuation of peer "${peer}"`)
+    }
+    if (flags.wait === 0) return begun
+
+    const replicas = info.config.num_replicas
+    const result = await finishEvacuation(group, begun, {timeout: flags.wait, replicas})
+    this.log(`Consumer peers are now: ${result.peers.join(', ')}`)
+    return result
+  }
+}

@@ -1,0 +1,87 @@
+import {NatsCommand} from '../../../lib/command.ts'
+import {Args, examples} from '../../../lib/flags/flags.ts'
+import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
+import {evacuateServer} from '../../../lib/jetstream/loss/requests.ts'
+import {MOVE_VERSION, moveFlags} from '../../../lib/jetstream/move/flags.ts'
+import {requireVersion} from '../../../lib/jetstream/requirements.ts'
+import {counted} from '../../../lib/output/human.ts'
+import {readPlacement} from '../../../lib/server/evacuation/placement.ts'
+import {findStreamsOn, predictOutcome, sortOutcomes} from '../../../lib/server/evacuation/plan.ts'
+import {
+  describeProblems,
+  type Evacuation,
+  forecastEvacuation,
+  renderOutcomes,
+  renderPlan,
+  toIncompleteError,
+} from '../../../lib/server/evacuation/report.ts'
+import {waitForEvacuation} from '../../../lib/server/evacuation/wait.ts'
+import {readNamedDomain, selectDomain} from '../../../lib/system/domain.ts'
+import {isMetaLeader, pickMember, toMetaGroup} from '../../../lib/system/meta.ts'
+import {collectAnswers} from '../../../lib/system/servers.ts'
+
+/** A server that has died must not delay each round by half of the timeout. */
+const MAX_SILENCE_MS = 1000
+
+export default class ServerClusterEvacuate extends NatsCommand {
+  readonly impact = 'writes'
+  static override summary = 'Move all streams and consumers off a server, without losing messages'
+  static override description =
+    'Each replica is copied to another server before it is removed. Shows the plan, waits until the moves have ended, and lists the streams that stayed or have too few replicas; the exit code is then 9. An evacuation cannot be cancelled. The server stays in the cluster and can get new streams until `nats server cluster peer-remove` removes it. Needs nats-server 2.15.'
+  static override examples = examples('n4 --dry-run', 'n4 --force --wait 1h')
+  static override args = {
+    server: Args.string({
+      description: 'Name or peer id of the server; prompts in a terminal if omitted',
+    }),
+  }
+  static override flags = moveFlags
+
+  async run(): Promise<Evacuation> {
+    const {args, flags} = await this.parse(ServerClusterEvacuate)
+    const named = readNamedDomain(await this.settings())
+    const system = await this.servers()
+    const api = await this.jetstream()
+    const servers = await selectDomain(system, api, named)
+
+    const {answers} = await collectAnswers(servers, {kind: 'JSZ'})
+    const leader = answers.find(isMetaLeader) ?? answers[0]
+    if (leader) requireVersion(leader.server.ver, 'evacuating a server', MOVE_VERSION)
+    const group = toMetaGroup(answers)
+    const member = await pickMember(group, args.server)
+    const {name: server, peer} = member
+
+    const domain = leader?.server.domain ?? ''
+    const before = await readPlacement(servers, {domain})
+    const running = before.hosts.some(({name}) => name === server)
+    const streams = sortOutcomes(
+      findStreamsOn(before, server).map(([, placed]) =>
+        predictOutcome(placed, before.hosts, server),
+      ),
+    )
+    const plan: Evacuation = {server, peer, running, evacuated: false, streams}
+
+    const isAsking = flags['dry-run'] || !flags.force
+    if (isAsking && streams.length > 0) this.announce(renderPlan(plan), flags)
+    const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
+    const announcement = await this.confirmChange(
+      {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan), result: plan},
+      flags,
+    )
+
+    await evacuateServer(api, member, announcement)
+    this.notice(`Requested evacuation of server ${server}`)
+    if (flags.wait === 0) return {...plan, streams: []}
+
+    const read = () => readPlacement(servers, {domain, maxSilence: MAX_SILENCE_MS})
+    const outcomes = await waitForEvacuation(read, {server, before, timeout: flags.wait})
+    const evacuated = running && outcomes.every(({outcome}) => outcome === 'moved')
+    const result = {...plan, evacuated, streams: outcomes}
+
+    if (outcomes.length > 0) this.log(renderOutcomes(result))
+    for (const problem of describeProblems(result)) this.log(problem)
+    if (!evacuated) throw toIncompleteError(result)
+
+    this.log(`Evacuated server ${server}: ${counted(outcomes.length, 'stream')} moved`)
+    return result
+  }
+}

@@ -1,0 +1,129 @@
+import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
+import {NatsCommand} from '../../../lib/command.ts'
+import {confirmation, examples, valueFlag} from '../../../lib/flags/flags.ts'
+import {ALL_STREAMS} from '../../../lib/jetstream/loss/announcement.ts'
+import {NO_LOSS} from '../../../lib/jetstream/loss/loss.ts'
+import {MOVE_VERSION} from '../../../lib/jetstream/move/flags.ts'
+import {askText} from '../../../lib/output/ask.ts'
+import {
+  canBeRescued,
+  describeRisks,
+  findWorkingLeader,
+  type MetaView,
+  readSettledViews,
+  renderViews,
+  waitForLeader,
+} from '../../../lib/server/rescue.ts'
+import {type RescueResponse, requestRescue} from '../../../lib/server/rescue-request.ts'
+import {inDomain, readNamedDomain} from '../../../lib/system/domain.ts'
+
+type Rescue = {
+  /** The running servers, before the rescue. */
+  servers: MetaView[]
+  /** Whether the cluster had no leader. */
+  needed: boolean
+  /** The requested quorum. */
+  quorum?: number
+  responses?: RescueResponse[]
+  leader?: string
+  dry_run?: boolean
+}
+
+const parseQuorum = (text: string) => (/^[1-9]\d{0,5}$/.test(text) ? Number(text) : undefined)
+const quorumFlag = valueFlag('COUNT', 'a number of servers from 1 up', parseQuorum)
+
+export default class ServerClusterRescue extends NatsCommand {
+  readonly impact = 'writes'
+  static override summary = 'Lower the quorum of a JetStream cluster that has lost most servers'
+  static override description =
+    'Lets the remaining servers elect a meta leader, so that `nats server cluster peer-remove` can remove the lost ones. The lower quorum lasts for at most 5 minutes. Use it only if the missing servers are gone for good: changes that only they know are lost, and if they are still running, the cluster splits. Does nothing if there is a leader. Needs nats-server 2.15.'
+  static override examples = examples('--dry-run', '--quorum 2 --force')
+  static override flags = {
+    quorum: quorumFlag({
+      summary: 'Servers needed to elect a leader, usually all running ones; prompts if omitted',
+    }),
+    ...confirmation,
+  }
+
+  async run(): Promise<Rescue> {
+    const {flags} = await this.parse(ServerClusterRescue)
+    const domain = readNamedDomain(await this.settings())
+    const system = await this.servers()
+    const servers = domain === undefined ? system : inDomain(system, domain)
+
+    const views = await readSettledViews(servers)
+    for (const {server, version} of views.filter((view) => !canBeRescued(view))) {
+      this.warn(`WARNING: ${server} (${version}) is left out: it needs nats-server ${MOVE_VERSION}`)
+    }
+
+    const current = findWorkingLeader(views)
+    if (current !== undefined) {
+      this.log(renderViews(views))
+      this.log('Cluster is healthy with a leader, no rescue needed')
+      return {servers: views, needed: false, leader: current}
+    }
+
+    this.announce(renderViews(views), flags)
+    const capable = views.filter(canBeRescued)
+    const quorum = await chooseQuorum(capable, flags)
+    const plan = {servers: views, needed: true, quorum}
+    const descriptions = describeRisks(views, quorum)
+    const announcement = await this.confirmChange(
+      {
+        effect: `lower the quorum of the JetStream cluster to ${quorum}`,
+        forecasts: [{title: 'Rescue', stream: ALL_STREAMS, loss: NO_LOSS, descriptions}],
+        result: plan,
+      },
+      flags,
+    )
+
+    const names = capable.map(({server}) => server)
+    const responses = await requestRescue(await this.jetstream(), {names, quorum}, announcement)
+    this.report(responses)
+    const result = {...plan, responses}
+    if (responses.every(({error}) => error)) {
+      throw new CliError('no server confirmed the lower quorum', {result})
+    }
+
+    const leader = await waitForLeader(servers)
+    if (leader === undefined) {
+      throw new CliError('the JetStream cluster has no leader yet', {
+        exitCode: ExitCode.Timeout,
+        hint: 'the lower quorum lasts for 5 minutes; see nats server report jetstream',
+        result,
+      })
+    }
+
+    this.log(`New leader elected "${leader}"`)
+    this.notice('Within 5 minutes, remove each lost server: nats server cluster peer-remove NAME')
+    return {...result, leader}
+  }
+
+  private report(responses: RescueResponse[]): void {
+    for (const {server, prev_quorum, new_quorum, error} of responses) {
+      if (error) this.warn(`WARNING: Server "${server}": ${error}`)
+      else
+        this.log(`Server "${server}" now requires ${new_quorum} quorum size (was ${prev_quorum})`)
+    }
+  }
+}
+
+/** A rescue cannot raise the quorum, and the running servers must be able to reach it. */
+async function chooseQuorum(
+  views: MetaView[],
+  flags: {quorum?: number; 'dry-run'?: boolean},
+): Promise<number> {
+  const largest = Math.min(views.length, ...views.map(({quorum}) => quorum))
+  const wanted = `give a number from 1 to ${largest}`
+  if (flags.quorum !== undefined) {
+    if (flags.quorum <= largest) return flags.quorum
+    throw new UsageError(
+      `--quorum: ${flags.quorum} is more than the running servers or the current quorum`,
+      wanted,
+    )
+  }
+  if (flags['dry-run']) return largest
+
+  const check = (text: string) => ((parseQuorum(text) ?? Infinity) <= largest ? undefined : wanted)
+  return Number(await askText('New quorum size', `--quorum ${largest}`, String(largest), check))
+}

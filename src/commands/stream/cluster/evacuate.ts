@@ -1,0 +1,66 @@
+import {quoteForShell} from '../../../lib/base/text.ts'
+import {NatsCommand} from '../../../lib/command.ts'
+import {examples} from '../../../lib/flags/flags.ts'
+import {evacuateStream} from '../../../lib/jetstream/loss/requests.ts'
+import {
+  type Evacuated,
+  explainNoReplacement,
+  finishEvacuation,
+} from '../../../lib/jetstream/move/evacuate.ts'
+import {MOVE_VERSION, moveFlags, peerArg} from '../../../lib/jetstream/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '../../../lib/jetstream/move/peers.ts'
+import {offerAll, pickOptions, streamArg} from '../../../lib/jetstream/pick.ts'
+import {requireServer} from '../../../lib/jetstream/requirements.ts'
+import {pickStreamInfo, type StreamInfo, streamGroup} from '../../../lib/jetstream/streams.ts'
+
+export default class StreamClusterEvacuate extends NatsCommand {
+  readonly impact = 'writes'
+  static override summary = 'Move a stream and its consumers off a server, without losing messages'
+  static override description =
+    'The replica is copied to another server before it is removed, so this is safe for a stream with one replica. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
+  static override examples = examples('ORDERS east-2 --force')
+  static override args = {stream: streamArg, peer: peerArg}
+  static override flags = {all: offerAll, ...moveFlags}
+
+  async run(): Promise<{stream: string} & Evacuated> {
+    const {args, flags} = await this.parse(StreamClusterEvacuate)
+    const api = await this.jetstream()
+    await requireServer(api, 'evacuating a stream', MOVE_VERSION)
+
+    const info = await pickStreamInfo(api, args.stream, pickOptions(flags))
+    const {name: stream, num_replicas: replicas} = info.config
+    const group = streamGroup(api, stream)
+    const peer = await pickPeer(group.title, info.cluster, args.peer)
+    const begun = {stream, peer, evacuated: false}
+
+    const replacement = describeReplacement(info)
+    this.notice(`This needs ${replacement}`)
+    const announcement = await this.confirmChange(
+      {effect: `evacuate "${peer}" from Stream ${stream}`, streams: [stream], result: begun},
+      flags,
+    )
+
+    if (isLeaving(info.cluster, peer)) {
+      this.notice(`Stream ${stream} is already leaving "${peer}"`)
+    } else {
+      await explainNoReplacement(
+        evacuateStream(api, stream, peer, announcement),
+        `nothing changed; it needs ${replacement}. Add one, or change --replicas or the placement with nats stream edit ${quoteForShell(stream)}`,
+      )
+      this.notice(`Requested evacuation of peer "${peer}"`)
+    }
+    if (flags.wait === 0) return begun
+
+    const result = await finishEvacuation(group, begun, {timeout: flags.wait, replicas})
+    this.log(`Stream peers are now: ${result.peers.join(', ')}`)
+    return result
+  }
+}
+
+/** Users of an account cannot list servers, so it is not known whether there is such a server. */
+function describeReplacement({config, cluster}: StreamInfo): string {
+  const tags = config.placement?.tags ?? []
+  const tagged = tags.length > 0 ? ` with the tags ${tags.join(', ')}` : ''
+  const others = listServers(cluster).join(', ')
+  return `a running server in cluster ${cluster?.name}${tagged} that has enough storage, other than ${others}`
+}

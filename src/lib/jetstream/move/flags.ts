@@ -1,0 +1,17 @@
+import {Args, confirmation, duration} from '../../flags/flags.ts'
+
+/** The version that can evacuate servers, cancel moves and rescue a cluster. */
+export const MOVE_VERSION = '2.15'
+
+export const peerArg = Args.string({
+  description: 'Name or peer id of the server to leave; prompts in a terminal if omitted',
+})
+
+export const moveFlags = {
+  wait: duration({
+    summary: 'How long to wait for the end of the move; 0 does not wait',
+    default: 300_000,
+    defaultHelp: async () => '5m',
+  }),
+  ...confirmation,
+}

@@ -1,0 +1,62 @@
+import {UsageError} from '../base/errors.ts'
+import {compareVersions} from '../base/versions.ts'
+import {getServerInfo} from '../connection/servers.ts'
+import {describeSource, type Settings} from '../connection/settings.ts'
+import {type JetStreamApi, readDomain} from '../jetstream/api.ts'
+import {findMetaGroup} from './meta.ts'
+import {askOne, collectAnswers, type Servers} from './servers.ts'
+
+/** Before this version, the system account only has the API of the connected server's domain. */
+const DOMAIN_VERSION = '2.15'
+
+/**
+ * The JetStream domain that the settings name, if any.
+ *
+ * @throws UsageError for an API prefix without a domain: it does not show which servers it reaches
+ */
+export function readNamedDomain(settings: Settings): string | undefined {
+  const prefix = settings['js-api-prefix']
+  if (!prefix) return settings['js-domain']?.value
+
+  const domain = readDomain(prefix.value)
+  if (domain !== undefined) return domain
+  throw new UsageError(
+    `${describeSource(prefix, 'js-api-prefix')}: the system account only has the JetStream API of its own cluster, and of domains`,
+    'remove it, or name a domain with --js-domain',
+  )
+}
+
+/** Only the servers of a domain. */
+export const inDomain = (servers: Servers, domain: string): Servers => ({
+  ask: (question, read) => servers.ask({...question, select: {...question.select, domain}}, read),
+})
+
+/**
+ * The servers that handle the system account's requests to an API, so that a command reads the
+ * state of the same cluster that it changes.
+ *
+ * @param named the result of `readNamedDomain`
+ * @throws CliError if the domain has no server (3) or is too old (2), or if none is named and there
+ *   are several meta leaders (8)
+ */
+export async function selectDomain(
+  servers: Servers,
+  api: JetStreamApi,
+  named: string | undefined,
+): Promise<Servers> {
+  if (named !== undefined) {
+    const selected = inDomain(servers, named)
+    const {server} = await askOne(selected, {kind: 'JSZ'})
+    if (compareVersions(server.ver, DOMAIN_VERSION) >= 0) return selected
+    throw new UsageError(
+      `a JetStream domain in the system account needs nats-server ${DOMAIN_VERSION}; ${server.name} has version ${server.ver}`,
+      'remove --js-domain, and connect to a server of the intended cluster',
+    )
+  }
+
+  const {domain} = getServerInfo(api.connection) as {domain?: string}
+  if (!domain) return servers
+
+  findMetaGroup((await collectAnswers(servers, {kind: 'JSZ'})).answers)
+  return inDomain(servers, domain)
+}
