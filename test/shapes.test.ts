@@ -126,6 +126,8 @@ const COMMANDS = [
   'for s in A B; do nats stream add $s --subjects $s --replicas 3 --defaults; nats stream cluster step-down $s --preferred N1 --force; done >&2; nats stream cluster balance --json',
   'nats stream add C --subjects C --replicas 3 --defaults >&2 && nats stream cluster step-down C --force --json',
   'nats stream add D --subjects D --replicas 2 --defaults >&2 && peer=$(nats stream info D -j | jq -r .cluster.leader) && nats stream cluster peer-remove D $peer --force --json',
+  'nats stream add E --subjects E --defaults >&2 && nats stream cluster evacuate E $(nats stream info E -j | jq -r .cluster.leader) --force --json',
+  'nats stream add F --subjects F --replicas 3 --defaults >&2 && nats consumer add F C --pull --replicas 1 --defaults >&2 && nats consumer cluster evacuate F C $(nats consumer info F C -j | jq -r .cluster.leader) --force --json',
   'nats dead-letters setup --json',
   'nats dead-letters ls --json',
   'nats dead-letters show 1 --json',
@@ -325,6 +327,8 @@ const COMMANDS = [
   'nats audit checks --json',
   'nats audit gather --output a.zip --json',
   'nats audit gather --no-server-profiles --output a.zip >/dev/null && nats audit analyze a.zip --json',
+  'nats server cluster evacuate N3 --dry-run --json',
+  'nats server cluster rescue --json',
   'nats server cluster peer-remove N3 --force --json',
 ]
 

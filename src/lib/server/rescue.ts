@@ -142,7 +142,7 @@ export function renderViews(views: MetaView[]): Span {
 /** What can go wrong with a lower quorum. */
 export function describeRisks(views: MetaView[], quorum: number): string[] {
   const risks = [
-    'changes that only the missing servers know are lost: streams and consumers that were last created, edited or deleted',
+    'changes to streams and consumers that only the missing servers know are lost',
     'if the missing servers are still running elsewhere, the cluster splits into two with different streams',
   ]
   if (2 * quorum <= views.length) {

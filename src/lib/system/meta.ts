@@ -93,7 +93,7 @@ export async function pickMember(
 
   const wanted = given ?? (await pickName('Select a Server', names.toSorted()))
   const found = members.find(({name, peer}) => name === wanted || peer === wanted)
-  if (!found) throw new NotFoundError(`the JetStream cluster has no server ${wanted}`, hint) 
+  if (!found) throw new NotFoundError(`the JetStream cluster has no server ${wanted}`, hint)
   return found
 }
 

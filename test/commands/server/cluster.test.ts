@@ -193,16 +193,19 @@ describe('server cluster', () => {
     )
   })
 
-  test('refuses other JetStream domains', async () => {
+  test('refuses unknown JetStream domains, and other API prefixes', async () => {
     for (const line of [
       'cluster step-down',
       'cluster peer-remove N1 --force',
+      'cluster evacuate N1 --force',
+      'cluster rescue',
       'account purge APP --force',
     ]) {
+      await system.nats.fails(`server ${line} --js-domain hub`, 3, 'no server with domain hub')
       await system.nats.fails(
-        `server ${line} --js-domain hub`,
+        `server ${line} --js-api-prefix other`,
         2,
-        '--js-domain: the system account only has the JetStream API of its own cluster',
+        '--js-api-prefix: the system account only has the JetStream API of its own cluster',
       )
     }
   })

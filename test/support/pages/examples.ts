@@ -49,6 +49,8 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
   [/check exporter/, /EADDRINUSE/],
   // The cluster has three servers: no other one can take over a replica, and there is no n4.
   [/peer-remove/, /peer remap failed|has no server/],
+  [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
+  [/cancel-move/, /not in progress/],
   [/step-down --host/, /is already leader/],
   [/request kick/, /has no client 17/],
   // The streams receive messages during the check.

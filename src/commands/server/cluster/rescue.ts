@@ -101,9 +101,9 @@ export default class ServerClusterRescue extends NatsCommand {
 
   private report(responses: RescueResponse[]): void {
     for (const {server, prev_quorum, new_quorum, error} of responses) {
-      if (error) this.warn(`WARNING: Server "${server}": ${error}`)
-      else
-        this.log(`Server "${server}" now requires ${new_quorum} quorum size (was ${prev_quorum})`)
+      const title = `Server "${server}"`
+      if (error) this.warn(`WARNING: ${title}: ${error}`)
+      else this.log(`${title} now requires ${new_quorum} quorum size (was ${prev_quorum})`)
     }
   }
 }

@@ -48,7 +48,7 @@ export function forecastEvacuation({server, running, streams}: Evacuation): Fore
           : `it will have only ${peers.length - 1} of ${replicas} replicas`
       return warn(nameStream(stream), `${effect}: ${reason}`)
     })
-  if (!running) forecasts.push(warn(`Server ${server}`, `it is down: ${UNSEEN}`)) 
+  if (!running) forecasts.push(warn(`Server ${server}`, `it is down: ${UNSEEN}`))
   return forecasts
 }
 
