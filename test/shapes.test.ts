@@ -343,9 +343,11 @@ const CLUSTERED = /nats (stream|consumer) cluster /
 const DISRUPTIVE = /nats (server config|(server|stream|consumer) cluster) /
 /** The number of command lines that run in parallel. Many of them only wait. */
 const AT_A_TIME = 8
+/** These need a server that is down. commands/server/evacuate.test.ts compares their JSON. */
+const CHECKED_ELSEWHERE = ['stream:cluster:cancel-move']
 
 test('every command that prints JSON is run with --json, in a session or in this file', () => {
-  const covered = new Set([...COMMANDS.map(idOf), ...listCoveredBySessions()])
+  const covered = new Set([...COMMANDS.map(idOf), ...listCoveredBySessions(), ...CHECKED_ELSEWHERE])
   const missing = Object.entries(SHAPES)
     .filter(([id, outputs = []]) => outputs.length > 0 && !covered.has(id))
     .map(

@@ -1,5 +1,6 @@
 import {jetstream} from '@nats-io/jetstream'
 import {beforeAll, describe, expect, test} from 'vitest'
+import {findMismatches} from '../../support/program/shapes.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
@@ -131,11 +132,9 @@ describe('a cluster of four', () => {
     await server('N4').kill()
     await client.api('STREAM.UPDATE.BACK', {...config, placement: {tags: ['az:N4']}})
 
-    expect(await system.app.json('stream cluster cancel-move BACK --force')).toEqual({
-      stream: 'BACK',
-      cancelled: true,
-      peers: ['N1'],
-    })
+    const {stdout} = await system.app('stream cluster cancel-move BACK --force --json')
+    expect(JSON.parse(stdout)).toEqual({stream: 'BACK', cancelled: true, peers: ['N1']})
+    expect(findMismatches('stream:cluster:cancel-move', stdout)).toEqual([])
     expect((await client.api('STREAM.INFO.BACK')).config.placement).toEqual({tags: ['az:N1']})
   })
 

@@ -36,6 +36,8 @@ const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
 
 /** Examples that cannot succeed here, with their expected error. */
 const EXCEPTIONS: [RegExp, RegExp][] = [
+  // No fourth server can take over a replica, and there is no n4.
+  [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
   [/--dry-run/, /would change|^$/],
   [/browse|graph|view|consumer rm/, /terminal/],
   [/--ocsp/, /no such host|this executable cannot request/],
@@ -49,7 +51,6 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
   [/check exporter/, /EADDRINUSE/],
   // The cluster has three servers: no other one can take over a replica, and there is no n4.
   [/peer-remove/, /peer remap failed|has no server/],
-  [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
   [/cancel-move/, /not in progress/],
   [/step-down --host/, /is already leader/],
   [/request kick/, /has no client 17/],
