@@ -14,7 +14,15 @@ describe('a cluster of four', () => {
     // N4 and N3 are the only servers with the tag `pair`.
     const config = (name: string) => (name > 'N2' ? `server_tags: ["az:${name}", pair]` : '')
     system = await startSystem({clusters: {C1: 4}, config})
-    client = await connectTo(system.appUrl.split(',')[0]!)
+
+    // N1 is never stopped, so it has all clients and leads the cluster.
+    const [url = '', appUrl = ''] = [system.url, system.appUrl].map((urls) => urls.split(',')[0])
+    system = {...system, nats: system.nats.on(() => url), app: system.app.on(() => appUrl)}
+    client = await connectTo(appUrl)
+    await until(async () => {
+      const {stderr} = await system.nats('server cluster step-down --host N1')
+      return /elected "N1"|is already leader/.test(stderr)
+    })
   })
 
   const server = (name: string) => system.servers.find((one) => one.name === name)!
