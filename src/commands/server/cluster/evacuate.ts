@@ -25,7 +25,7 @@ const MAX_SILENCE_MS = 1000
 
 export default class ServerClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'
-  static override summary = 'Move all streams and consumers off a server, without losing messages'
+  static override summary = 'Move all streams and consumers off a server'
   static override description =
     'Each replica is copied to another server before it is removed. Shows the plan, waits until the moves have ended, and lists the streams that stayed or have too few replicas; the exit code is then 9. An evacuation cannot be cancelled. The server stays in the cluster and can get new streams until `nats server cluster peer-remove` removes it. Needs nats-server 2.15.'
   static override examples = examples('n4 --dry-run', 'n4 --force --wait 1h')

@@ -34,7 +34,7 @@ const quorumFlag = valueFlag('COUNT', 'a number of servers from 1 up', parseQuor
 
 export default class ServerClusterRescue extends NatsCommand {
   readonly impact = 'writes'
-  static override summary = 'Lower the quorum of a JetStream cluster that has lost most servers'
+  static override summary = 'Lower the quorum of a cluster that has lost most servers'
   static override description =
     'Lets the remaining servers elect a meta leader, so that `nats server cluster peer-remove` can remove the lost ones. The lower quorum lasts for at most 5 minutes. Use it only if the missing servers are gone for good: changes that only they know are lost, and if they are still running, the cluster splits. Does nothing if there is a leader. Needs nats-server 2.15.'
   static override examples = examples('--dry-run', '--quorum 2 --force')

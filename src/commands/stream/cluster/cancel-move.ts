@@ -27,7 +27,7 @@ type Cancelled = {
 
 export default class StreamClusterCancelMove extends NatsCommand {
   readonly impact = 'writes'
-  static override summary = 'Cancel the move of a stream, and restore its previous placement'
+  static override summary = 'Cancel the move of a stream'
   static override description =
     'Undoes a change of the cluster, tags, replicas or retention that has not ended yet, and waits until the stream is back on its servers. An evacuation cannot be cancelled. With --force, this also works for a stream that does not respond. Needs nats-server 2.15.'
   static override examples = examples('ORDERS --force')

@@ -15,7 +15,7 @@ import {pickStreamInfo, type StreamInfo, streamGroup} from '../../../lib/jetstre
 
 export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'
-  static override summary = 'Move a stream and its consumers off a server, without losing messages'
+  static override summary = 'Move a stream and its consumers off a server'
   static override description =
     'The replica is copied to another server before it is removed, so this is safe for a stream with one replica. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
   static override examples = examples('ORDERS east-2 --force')
