@@ -61,6 +61,7 @@ const GROUPS = {
     'counter',
     'dead-letters',
     'backup',
+    'backup',
     'export',
     'diff',
     'apply',
