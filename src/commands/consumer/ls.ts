@@ -49,7 +49,7 @@ export default class ConsumerLs extends NatsCommand {
       return list
     }
 
-    const found = await findConsumers(api, stream, {all})
+    const found = await findConsumers(api, stream, {all, unhealthy})
     const consumers = selectConsumers(found.consumers, flags)
     const other = found.missing.length > 0 ? 'other ' : ''
 
@@ -60,6 +60,8 @@ export default class ConsumerLs extends NatsCommand {
     } else {
       this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
     }
+
+    for (const notice of found.notices ?? []) this.notice(notice)
 
     const result = isAll
       ? consumers.map(({stream_name, name, problems}) => ({stream_name, name, problems}))

@@ -76,7 +76,7 @@ async function createReport(
 ) {
   const {all, raw, unhealthy} = flags
   const [found, one] = await allInOrder([
-    findConsumers(api, stream, {all}),
+    findConsumers(api, stream, {all, unhealthy}),
     stream === undefined ? undefined : streamInfo(api, stream),
   ])
   const streams = one ? [one] : found.streams
@@ -97,7 +97,7 @@ async function createReport(
   }
 
   const problems = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
-  const warnings = problems.map((problem) => `WARNING: ${problem}`)
+  const warnings = found.notices ?? problems.map((problem) => `WARNING: ${problem}`)
   const notes = [
     ...warnings,
     ...shortList(found.missing).map((consumer) => `Not included: ${consumer}`),

@@ -1,4 +1,4 @@
-import {forEachConcurrently} from '../base/concurrent.ts'
+import {allInOrder, forEachConcurrently} from '../base/concurrent.ts'
 import {CliError, describeError} from '../base/errors.ts'
 import {greatest, growth, type Integer, plus} from '../base/integers.ts'
 import type {Decoder} from '../codecs/decoder.ts'
@@ -17,6 +17,9 @@ import {
 import {hasOnlyDeadLetters} from '../jetstream/dead-letters.ts'
 import {isSystemStream} from '../jetstream/name.ts'
 import {unreachable} from '../jetstream/pages.ts'
+import {createObserver} from '../jetstream/progress/observe.ts'
+import {findProgressProblems} from '../jetstream/progress/problems.ts'
+import {createSample, type Observation, type ProgressProblem} from '../jetstream/progress/sample.ts'
 import {type StreamInfo, streamInfo, streamNames, streamSubjects} from '../jetstream/streams.ts'
 import type {Problem} from '../output/findings.ts'
 import {worstFirst} from '../output/findings.ts'
@@ -65,6 +68,7 @@ type Known = {
   name: string
   info?: StreamInfo
   consumers: ConsumerInfo[]
+  observation?: Observation
   /** Messages per second. */
   rates?: {stored: number | undefined; delivered: number | undefined}
   /** Why there is no information. */
@@ -88,6 +92,7 @@ export function streamSource(api: JetStreamApi, options: Streams): ListSource {
   const {orders, isShown, label = String, item, ...source} = options
   const stored = rates()
   const delivered = rates()
+  const observe = createObserver(api)
   const read = cacheBriefly(async (name: string) => {
     const stream = await readStream(api, name)
     if (!stream?.info) return stream
@@ -98,6 +103,7 @@ export function streamSource(api: JetStreamApi, options: Streams): ListSource {
     return {
       ...stream,
       rates: {stored: stored(name, stream.info.state.last_seq), delivered: delivered(name, count)},
+      observation: await observe(createSample(stream.info, stream.consumers)),
     }
   })
 
@@ -170,6 +176,16 @@ async function readStream(api: JetStreamApi, name: string): Promise<Known | unde
   }
 }
 
+/** Undefined if it fails: consumers can be listed without a leader of their stream. */
+async function readInfo(api: JetStreamApi, name: string): Promise<StreamInfo | undefined> {
+  try {
+    return await streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS))
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return undefined
+  }
+}
+
 /** The consumers of a stream. Those that cannot be reached have only their names. */
 async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
   const listing = await listReachableConsumers(api, stream)
@@ -215,11 +231,12 @@ export const describeState = (
 ): string => problemCell(problem) || (describeMove(cluster) ?? '')
 
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */
-export function findWorstProblem({info, consumers, problem}: Known): Problem | undefined {
+export function findWorstProblem(stream: Known): Problem | undefined {
+  const {info, consumers, observation, problem} = stream
   if (!info) return {severity: 'critical', evidence: problem ?? ''}
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
-  const [worst] = worstFirst(findProblems(createLintSetup(info, consumers), URGENT))
+  const [worst] = worstFirst(findProblems(createLintSetup(info, consumers, {observation}), URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
   return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}
@@ -326,6 +343,8 @@ const PLOTTED = 15
 function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): ListSource {
   const delivered = rates()
   const lags = new Map<string, number[]>()
+  const observe = createObserver(api)
+  let progressProblems: ProgressProblem[] = []
   return completeList<ConsumerInfo>({
     head: [
       'Name',
@@ -344,7 +363,7 @@ function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): List
 Press a to create one, or tab for the messages.`,
     actions: [{key: 'a', line: `${formatCommandLine('consumer add', stream)} `}],
     orders: {
-      problem: (info) => byProblem(problemOfConsumer(info), getLag(info)),
+      problem: (info) => byProblem(problemOfConsumer(info, progressProblems), getLag(info)),
       lag: getLag,
       name: undefined,
       'ack pending': ({num_ack_pending: pending = 0}) => pending,
@@ -352,7 +371,14 @@ Press a to create one, or tab for the messages.`,
     },
     name: ({name}) => name,
     async read() {
-      const consumers = await readConsumers(api, stream)
+      const [info, consumers] = await allInOrder([
+        readInfo(api, stream),
+        readConsumers(api, stream),
+      ])
+      progressProblems = info
+        ? findProgressProblems(await observe(createSample(info, consumers)))
+        : []
+
       for (const consumer of consumers.filter(({created}) => created)) {
         lags.set(
           consumer.name,
@@ -363,7 +389,7 @@ Press a to create one, or tab for the messages.`,
     },
     item: (info) => {
       const {name, config, cluster} = info
-      const problem = problemOfConsumer(info)
+      const problem = problemOfConsumer(info, progressProblems)
       const cells = [
         name,
         number(getLag(info)),
@@ -382,11 +408,12 @@ Press a to create one, or tab for the messages.`,
   })
 }
 
-function problemOfConsumer(info: ConsumerInfo): Problem | undefined {
+function problemOfConsumer(info: ConsumerInfo, ofStream: ProgressProblem[]): Problem | undefined {
   if (!info.created) {
     return {severity: 'critical', evidence: 'cannot be reached: it has no leader, or is too slow'}
   }
-  return worstFirst(consumerProblems(info))[0]
+  const own = ofStream.filter(({consumer}) => consumer === info.name)
+  return worstFirst([...consumerProblems(info), ...own])[0]
 }
 
 /**

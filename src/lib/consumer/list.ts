@@ -3,7 +3,6 @@ import {plus} from '../base/integers.ts'
 import {count, Flags, type Given} from '../flags/flags.ts'
 import {rank, sortFlag} from '../flags/rank.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
-import {consumerProblems} from '../jetstream/consumer-health.ts'
 import {
   type ConsumerInfo,
   describeMissingConsumers,
@@ -52,11 +51,13 @@ export function refuseStream({stream}: {stream?: string}, flags: ListOptions): v
 }
 
 type Found = {
-  consumers: ConsumerInfo[]
+  consumers: ListedConsumer[]
   /** What is missing, and why: `ORDERS > DISPATCH cannot be reached: …`. */
   missing: string[]
   /** Empty unless all streams were requested. */
   streams: StreamInfo[]
+  /** With --unhealthy: lines about problems of no single consumer, and about what to do. */
+  notices?: string[]
 }
 
 /**
@@ -68,7 +69,19 @@ type Found = {
 export async function findConsumers(
   api: JetStreamApi,
   stream: string | undefined,
-  {all}: {all?: boolean},
+  {all, unhealthy}: {all?: boolean; unhealthy?: boolean},
+): Promise<Found> {
+  const found = await fetchConsumers(api, stream, all)
+  if (!unhealthy) return found
+
+  const {addProblems} = await import('./problems.ts')
+  return {...found, ...(await addProblems(api, stream, found))}
+}
+
+async function fetchConsumers(
+  api: JetStreamApi,
+  stream: string | undefined,
+  all: boolean | undefined,
 ): Promise<Found> {
   if (stream !== undefined) {
     const listing = await listReachableConsumers(api, stream)
@@ -100,18 +113,19 @@ export async function findConsumers(
   }
 }
 
-type ListedConsumer = ConsumerInfo & {
+export type ListedConsumer = ConsumerInfo & {
   /** Only with --unhealthy. */
   problems?: HealthProblem[]
 }
 
 /** The consumers that the flags select, in their order. */
-export function selectConsumers(consumers: ConsumerInfo[], options: ListOptions): ListedConsumer[] {
+export function selectConsumers(
+  consumers: ListedConsumer[],
+  options: ListOptions,
+): ListedConsumer[] {
   const {unhealthy, sort = 'name', reverse, top} = options
-  const selected: ListedConsumer[] = unhealthy
-    ? consumers
-        .map((info) => ({...info, problems: consumerProblems(info)}))
-        .filter(({problems}) => problems.length > 0)
+  const selected = unhealthy
+    ? consumers.filter(({problems = []}) => problems.length > 0)
     : consumers
 
   const rows = selected.map((info) => {

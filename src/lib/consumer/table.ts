@@ -8,6 +8,7 @@ import {age, duration, goDuration, localTime, number, serverClock} from '../outp
 import type {Span} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
 import {words} from './info.ts'
+import type {ListedConsumer} from './list.ts'
 
 /** Columns that only some lists have. */
 type Extra = {
@@ -25,10 +26,8 @@ type Columns = {[head: string]: (info: ConsumerInfo) => string}
 const BESIDE_PROBLEMS = ['Ack Pending', 'Unprocessed']
 
 const streamColumn: Columns = {Stream: ({stream_name}) => stream_name}
-const describeProblems = (info: ConsumerInfo) =>
-  consumerProblems(info)
-    .map(({evidence}) => evidence)
-    .join('; ')
+const describeProblems = (info: ListedConsumer) =>
+  (info.problems ?? consumerProblems(info)).map(({evidence}) => evidence).join('; ')
 const problemColumn: Columns = {Problem: describeProblems}
 
 /**

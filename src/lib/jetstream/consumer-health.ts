@@ -1,5 +1,5 @@
 import {describeError} from '../base/errors.ts'
-import {largest} from '../base/integers.ts'
+import {largest, minus} from '../base/integers.ts'
 import {counted, isTime, localTime, number, serverClock} from '../output/human.ts'
 import type {JetStreamApi} from './api.ts'
 import {
@@ -15,7 +15,7 @@ import type {StreamInfo} from './streams.ts'
  * Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is
  * longer.
  */
-const SILENCE_MS = 60_000
+export const SILENCE_MS = 60_000
 
 /** Finds problems in the state of a consumer. */
 export const consumerProblems = (info: ConsumerInfo): HealthProblem[] => [
@@ -67,7 +67,32 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
   return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
 }
 
-function redelivered({num_redelivered: count = 0}: ConsumerInfo): HealthProblem[] {
+type Deliveries = Pick<
+  ConsumerInfo,
+  'config' | 'delivered' | 'ack_floor' | 'num_redelivered' | 'num_ack_pending'
+>
+
+/**
+ * The number of unacknowledged messages that were delivered more than once. `num_redelivered` also
+ * counts those that reached `max_deliver`, for as long as the stream has them.
+ */
+export function countRedeliveries(info: Deliveries): number {
+  const {config, delivered, ack_floor: floor} = info
+  const count = Number(info.num_redelivered ?? 0)
+  if ((config.max_deliver ?? 0) <= 0) return count
+
+  const unacknowledged = Number(info.num_ack_pending ?? 0)
+  const deliveries = Number(minus(delivered?.consumer_seq ?? 0, floor?.consumer_seq ?? 0))
+  const sequences = Number(minus(delivered?.stream_seq ?? 0, floor?.stream_seq ?? 0))
+
+  // One delivery for each message since the ack floor leaves none that was repeated.
+  const isFiltered = Boolean(config.filter_subject || config.filter_subjects?.length)
+  if (!isFiltered && floor?.consumer_seq && deliveries === sequences) return 0
+  return Math.max(0, Math.min(count, unacknowledged, deliveries - unacknowledged))
+}
+
+function redelivered(info: ConsumerInfo): HealthProblem[] {
+  const count = countRedeliveries(info)
   if (count === 0) return []
   return [
     warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`),

@@ -16,6 +16,8 @@ export type HealthCheck =
   | 'lagging-replicas'
   | 'stuck-moves'
   | 'no-client'
+  | 'behind'
+  | 'stuck-messages'
   | 'redelivered'
   | 'paused'
 

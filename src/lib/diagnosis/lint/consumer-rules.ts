@@ -1,6 +1,6 @@
 import {greatest, largest, plus, times} from '../../base/integers.ts'
 import {formatNanoseconds} from '../../base/units.ts'
-import {isAcknowledging} from '../../jetstream/consumer-health.ts'
+import {countRedeliveries, isAcknowledging} from '../../jetstream/consumer-health.ts'
 import {overlap} from '../../message/subject.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../output/human.ts'
 import {formatNames} from '../status.ts'
@@ -109,7 +109,8 @@ export const CONSUMER_RULES = {
     'Consumers that redeliver messages too early',
     'With an ack wait shorter than the processing time, messages are processed twice.',
     (consumer) => {
-      const {config, ack_floor, num_redelivered: again, num_ack_pending: all} = consumer
+      const {config, ack_floor, num_ack_pending: all} = consumer
+      const again = countRedeliveries(consumer)
       const wait = Number(config.ack_wait)
       if (config.ack_policy === 'none' || config.backoff.length > 0 || again === 0) return
 
@@ -126,13 +127,7 @@ export const CONSUMER_RULES = {
     'Consumers that deliver fewer messages than clients request',
     'Clients wait for acknowledgements although messages are pending.',
     (consumer) => {
-      const {
-        config,
-        num_ack_pending: unacknowledged,
-        num_waiting: waiting,
-        num_pending,
-        num_redelivered,
-      } = consumer
+      const {config, num_ack_pending: unacknowledged, num_waiting: waiting, num_pending} = consumer
 
       const {max_ack_pending: limit, max_batch: batch} = config
       if (limit <= 0) return
@@ -149,7 +144,7 @@ export const CONSUMER_RULES = {
       }
       if (unacknowledged < limit || waiting === 0 || num_pending === 0) return
       // A higher limit does not help clients that fail.
-      if (num_redelivered > 0 || !isAcknowledging(consumer)) return
+      if (countRedeliveries(consumer) > 0 || !isAcknowledging(consumer)) return
 
       const evidence = `reached its limit of ${counted(unacknowledged, 'unacknowledged message')}`
       return [`${evidence}, with ${counted(waiting, 'request')} waiting`, ...flags]

@@ -44,6 +44,9 @@ export const URGENT = (Object.keys(RULES) as StreamRule[]).filter(
   (check) => check in STATE_RULES || RULES[check].severity === 'critical',
 )
 
+/** Checks that compare two samples if one is not enough. */
+export const PROGRESS_RULES = ['behind', 'stuck-messages'] as const satisfies StreamRule[]
+
 /** For general checks: the specific check that explains the same problem better. */
 const SPECIFIC: {[general in StreamRule]?: StreamRule} = {
   blocked: 'ack-pending',

@@ -1,6 +1,8 @@
 import {consumerProblems} from '../../jetstream/consumer-health.ts'
 import type {ConsumerInfo} from '../../jetstream/consumers.ts'
 import type {HealthCheck} from '../../jetstream/health.ts'
+import {findProgressProblems} from '../../jetstream/progress/problems.ts'
+import type {Observation} from '../../jetstream/progress/sample.ts'
 import {streamProblems} from '../../jetstream/stream-health.ts'
 import type {StreamInfo} from '../../jetstream/streams.ts'
 import type {Orphan} from '../../object/contents.ts'
@@ -124,8 +126,9 @@ const alertsIn = ({statuses}: CheckVerdict): StateProblem[] =>
 export function createLintSetup(
   info: StreamInfo,
   consumers: ConsumerInfo[],
-  more: Partial<Pick<LintSetup, 'twins' | 'orphans' | 'domain'>> = {},
+  more: Partial<Pick<LintSetup, 'twins' | 'orphans' | 'domain'> & {observation: Observation}> = {},
 ): LintSetup {
+  const {observation = {info, consumers}, ...facts} = more
   const own = consumers.filter(({config}) => !config.sourcing)
   const ofConsumers = own.flatMap((consumer) =>
     [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
@@ -137,11 +140,16 @@ export function createLintSetup(
   return {
     stream: pick(info as unknown as LintedStream, STREAM),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
-    health: [...streamProblems(info), ...alertsIn(monitorStream(info)), ...ofConsumers],
+    health: [
+      ...streamProblems(info),
+      ...alertsIn(monitorStream(info)),
+      ...ofConsumers,
+      ...findProgressProblems(observation),
+    ],
     twins: [],
     orphans: [],
     domain: '',
-    ...more,
+    ...facts,
   }
 }
 

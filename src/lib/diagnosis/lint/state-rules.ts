@@ -73,6 +73,24 @@ export const STATE_RULES = {
     'Consumers with messages that no client fetches',
     'Their clients have stopped, or use another consumer.',
   ),
+  behind: ofState(
+    'behind',
+    'warning',
+    'Consumers that are behind',
+    'Their messages are processed late, or deleted unread. Start more clients or make them faster, and raise the limits of the stream meanwhile.',
+  ),
+  'stuck-messages': rule(
+    'warning',
+    'Messages that are stuck in a work queue',
+    'No consumer will deliver them. Add a consumer for subjects that have none. Publish failed messages again: nats dead-letters replay does that for recorded ones.',
+    ({stream, health}) =>
+      health
+        .filter(({check}) => check === 'stuck-messages')
+        .map(({check: _, ...problem}) => ({
+          ...problem,
+          fix: [command('stream', 'subjects', [stream.config.name])],
+        })),
+  ),
   redelivered: ofState(
     'redelivered',
     'warning',

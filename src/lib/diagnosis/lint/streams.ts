@@ -4,6 +4,8 @@ import {JetStreamApi, readDomain} from '../../jetstream/api.ts'
 import {OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
+import {observeStreams} from '../../jetstream/progress/observe.ts'
+import {createSample, type Sample} from '../../jetstream/progress/sample.ts'
 import {
   listReachableStreams,
   type StreamInfo,
@@ -13,6 +15,7 @@ import {
 import {ABANDONED, findOrphans, type Orphan} from '../../object/contents.ts'
 import {serverClock} from '../../output/human.ts'
 import {conform} from '../../system/conform.ts'
+import {PROGRESS_RULES} from './rules.ts'
 import {createLintSetup, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
 /** The number of streams whose consumers are listed at the same time. */
@@ -36,12 +39,12 @@ const silentIn = (listing: Listing<unknown>, prefix = ''): Seen['silent'] =>
 /**
  * Passes each stream to `look`, except internal ones.
  *
- * @param readsChunks whether to look for orphaned chunks, which is slow
+ * @param checks the slow work for other checks is left out
  */
 export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
-  readsChunks: boolean,
+  checks: string[],
   look: (setup: LintSetup) => void,
 ): Promise<Seen> {
   const listing: Listing<StreamInfo> =
@@ -59,14 +62,27 @@ export async function inspectStreams(
   }
 
   const domain = getDomain(api)
+  const found: {sample: Sample; twins: Twin[]; orphans: Orphan[]}[] = []
   await forEachConcurrently(streams, MAX_CONCURRENT, async (info) => {
     const consumers =
       info.state.consumer_count > 0 ? await fetchConsumers(api, info.config.name, seen) : []
-    seen.consumers += consumers.length
+    const sample = createSample(info, consumers)
+    seen.consumers += consumers.filter(({config}) => !config.sourcing).length
     const twins = await findTwins(api, info, domain)
-    const orphans = readsChunks ? await abandonedChunks(api, info, seen.unchecked) : []
-    look(createLintSetup(info, consumers, {twins, orphans, domain}))
+    const orphans = checks.includes('orphans')
+      ? await abandonedChunks(api, info, seen.unchecked)
+      : []
+    found.push({sample, twins, orphans})
   })
+
+  const samples = found.map(({sample}) => sample)
+  const observations = PROGRESS_RULES.some((check) => checks.includes(check))
+    ? await observeStreams(api, samples, (text) => seen.unlisted.push(text))
+    : samples
+  for (const [i, {sample, twins, orphans}] of found.entries()) {
+    const more = {twins, orphans, domain, observation: observations[i]}
+    look(createLintSetup(sample.info, sample.consumers, more))
+  }
   return seen
 }
 
@@ -78,7 +94,7 @@ async function fetchConsumers(
   try {
     const listing = await listReachableConsumers(api, stream)
     seen.silent.push(...silentIn(listing, `${stream} > `))
-    return listing.items.filter(({config}) => !config.sourcing)
+    return listing.items
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     seen.unlisted.push(`cannot list the consumers of ${stream}: ${error.message}`)

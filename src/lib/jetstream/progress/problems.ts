@@ -1,0 +1,13 @@
+import {findBehind, mayBeBehind} from './behind.ts'
+import type {Observation, ProgressProblem} from './sample.ts'
+import {findStuck, isQuiet, mayBeStuck} from './stuck.ts'
+
+/** Finds the problems that only a stream and its consumers together show. */
+export const findProgressProblems = (observation: Observation): ProgressProblem[] => [
+  ...findBehind(observation),
+  ...findStuck(observation),
+]
+
+export const needsSecondSample = (observation: Observation): boolean =>
+  observation.consumers.some((consumer) => mayBeBehind(observation, consumer)) ||
+  (mayBeStuck(observation) && !isQuiet(observation))
