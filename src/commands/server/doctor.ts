@@ -7,6 +7,7 @@ import {
   readWholeSystem,
   renderDiagnosis,
 } from '../../lib/diagnosis/doctor.ts'
+import {addSecondSample} from '../../lib/diagnosis/progress.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {archive} from '../../lib/system/flags.ts'
 
@@ -75,7 +76,9 @@ export default class ServerDoctor extends NatsCommand {
       (name) => (name === 'servers' || check.includes(name)) && !left.includes(name),
     )
 
-    const system = await readWholeSystem(await this.servers(flags.archive))
+    const servers = await this.servers(flags.archive)
+    const system = await readWholeSystem(servers)
+    if (!flags.archive) await addSecondSample(system, servers, checks)
     // A check that is asked for by name counts, even if it is only advice otherwise.
     const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
 

@@ -11,6 +11,7 @@ import {counted, number} from '../output/human.ts'
 import type {Text} from '../output/sanitize.ts'
 import type {Servers} from '../system/servers.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
+import {listUndecided} from './progress.ts'
 import * as rules from './rules.ts'
 import {formatStreamTitle, readSystem, type System} from './system.ts'
 
@@ -101,6 +102,8 @@ export const CHECKS = {
   full: ofStreams('full'),
   mirrors: ofStreams('mirrors'),
   'no-client': ofStreams('no-client'),
+  behind: ofStreams('behind'),
+  'stuck-messages': ofStreams('stuck-messages'),
   redelivered: ofStreams('redelivered'),
   paused: ofStreams('paused'),
   thresholds: ofStreams('thresholds'),
@@ -224,7 +227,7 @@ export function diagnose(
   return {
     status: sorted[0]?.severity ?? 'ok',
     findings: sorted,
-    notes,
+    notes: [...notes, ...listUndecided(system, checks)],
     checks,
     servers,
     streams,

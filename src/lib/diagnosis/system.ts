@@ -48,6 +48,8 @@ export type SystemStream = RaftGroup & {
   consumers: Map<string, ConsumerInfo>
   /** The urgent problems that `lint` finds. */
   problems: StreamProblem[]
+  /** Whether the problems come from comparing two samples. */
+  hasTwoSamples?: boolean
   /** Reached thresholds in the metadata of the stream, and of its consumers. */
   alerts: Violation[]
   consumerAlerts: Violation[]

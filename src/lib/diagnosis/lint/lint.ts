@@ -94,7 +94,7 @@ async function lintStreams(
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
     api,
     stream,
-    checks.includes('orphans'),
+    checks,
     (setup) => {
       reports.push(...limitReports(setup.stream.config.name, setup.consumers))
       for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
