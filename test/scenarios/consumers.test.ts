@@ -1,24 +1,201 @@
-import {SILENT, testScenarios} from './harness.ts'
+import {join} from 'node:path'
+import {expect} from 'vitest'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {until} from '../support/servers/client.ts'
+import {type Scenario, type Setup, SILENT, testScenarios} from './harness.ts'
+import {addConsumer, failMessage, startPublisher, startWorker} from './load.ts'
+
+const QUEUE = {retention: 'workqueue', num_replicas: 3}
+
+const healthy: Scenario = {
+  name: 'a healthy, busy system',
+  async begin({client}) {
+    await client.createStream('ORDERS', {num_replicas: 3, max_msgs: 5000})
+    await client.createStream('JOBS', QUEUE)
+    await client.storeNumbers('orders.new', 5000)
+    await addConsumer(client, 'ORDERS', 'ALL', {deliver_policy: 'new'})
+    await addConsumer(client, 'ORDERS', 'RARE', {filter_subject: 'orders.rare'})
+    await addConsumer(client, 'JOBS', 'WORK', {max_deliver: 3})
+
+    startWorker(client, 'ORDERS', 'ALL', 2000)
+    startWorker(client, 'ORDERS', 'RARE', 10)
+    startWorker(client, 'JOBS', 'WORK', 200)
+    startPublisher(client, 'orders.new', 300)
+    // This worker always has a backlog, of about two seconds.
+    await client.storeNumbers('jobs.new', 400)
+    startPublisher(client, 'jobs.new', 200)
+
+    // No consumer counts as behind in its first five seconds.
+    await until(async () => (await client.api('STREAM.INFO.JOBS')).state.last_seq > 1600)
+  },
+  reports: SILENT,
+  // The table waits for silence. Here, no single run may report anything.
+  async verify({nats, app}) {
+    const [doctor, lint, list] = await Promise.all([
+      nats.json('server doctor --check behind --check stuck-messages'),
+      app.json('lint --check behind --check stuck-messages'),
+      app.json('consumer ls -A --unhealthy'),
+    ])
+    expect([doctor.findings, doctor.notes, lint.findings, list]).toEqual([[], [], [], []])
+  },
+}
+
+const GROWING = /is [\d,]+ messages behind and growing by \d+\/s, the oldest undelivered is .*s old/
+
+const behind: Scenario = {
+  name: 'a consumer falls behind',
+  async begin({client}) {
+    await client.createStream('ORDERS', {num_replicas: 3})
+    await addConsumer(client, 'ORDERS', 'SLOW', {filter_subject: 'orders.new'})
+    await client.storeNumbers('orders.new', 3000)
+    startPublisher(client, 'orders.new', 100)
+    startWorker(client, 'ORDERS', 'SLOW', 10)
+  },
+  reports: {
+    doctor: [/WARNING Consumers that are behind/, /SLOW of ORDERS/, GROWING, /→ nats lint/],
+    lint: [GROWING, /no limit deletes them at this rate\n {2}→ nats consumer info ORDERS SLOW/],
+    unhealthy: [/ORDERS .* SLOW /, GROWING, /Run `nats lint`/],
+    browse: [/WARNING: SLOW is [\d,]+ messages behind and growing/],
+  },
+  async verify({nats}) {
+    const archive = join(temporaryFolder(), 'audit.zip')
+    await nats(`audit gather --no-server-profiles --output ${archive}`)
+    const {stdout} = await nats(`server doctor --check behind --archive ${archive}`)
+    expect(stdout).toMatch(
+      /NOTE .*\n.*\n {2}SLOW .*not checked: it has [\d,]+ unprocessed messages/,
+    )
+  },
+  async end({client}) {
+    startWorker(client, 'ORDERS', 'SLOW', 3000)
+  },
+}
+
+/** A worker that is too slow for a limit of its stream. */
+const overtaken = (name: string, limits: object, deletion: RegExp): Scenario => ({
+  name,
+  async begin({client}) {
+    await client.createStream('ORDERS', limits)
+    await addConsumer(client, 'ORDERS', 'SLOW')
+    startPublisher(client, 'orders.new', 300)
+    startWorker(client, 'ORDERS', 'SLOW', 10)
+  },
+  reports: {
+    doctor: [/CRITICAL Consumers that are behind/, deletion],
+    lint: [/CRITICAL Consumers that are behind/, deletion],
+    unhealthy: [deletion],
+    browse: [/CRITICAL: SLOW is [\d,]+ messages behind/, deletion],
+  },
+  async end({client}) {
+    startWorker(client, 'ORDERS', 'SLOW', 3000)
+  },
+})
+
+/** Leaves the first message of JOBS after its last delivery. */
+async function exhaustJob({client}: Setup) {
+  await client.createStream('JOBS', QUEUE)
+  await addConsumer(client, 'JOBS', 'WORK', {max_deliver: 2})
+  await client.storeNumbers('jobs.new', 1)
+  await failMessage(client, 'JOBS', 'WORK', 2)
+}
+
+const EXHAUSTED = /has 1 message stuck in the work queue after the last delivery/
+
+const exhausted = (version: '2.10' | undefined): Scenario => ({
+  name: `a message is stuck after its last delivery, without advisories (${version ?? 'newest'})`,
+  system: {versions: {N1: version, N2: version, N3: version}},
+  begin: exhaustJob,
+  reports: {
+    doctor: [/WORK of JOBS in account APP/, EXHAUSTED, /0 critical, 1 warning/],
+    lint: [/JOBS > WORK/, EXHAUSTED, /→ nats stream subjects JOBS/, /0 critical, 1 warning/],
+    unhealthy: [/JOBS .* WORK /, EXHAUSTED],
+    browse: [/WARNING: WORK has 1 message stuck/],
+  },
+  async end({client}) {
+    await client.api('STREAM.MSG.DELETE.JOBS', {seq: 1})
+  },
+})
+
+const UNMATCHED = /JOBS:? has 3 messages on jobs\.typo that no consumer's filter matches/
+
+const unmatched: Scenario = {
+  name: "no consumer's filter matches some messages of a busy work queue",
+  async begin({client}) {
+    await client.createStream('JOBS', QUEUE)
+    await addConsumer(client, 'JOBS', 'WORK', {filter_subject: 'jobs.new'})
+    await client.storeNumbers('jobs.typo', 3)
+    startPublisher(client, 'jobs.new', 50)
+    startWorker(client, 'JOBS', 'WORK', 500)
+  },
+  reports: {
+    doctor: [/JOBS in account APP: has at least \d messages? that no consumer's filter matches/],
+    lint: [UNMATCHED, /Add a consumer/],
+    unhealthy: [UNMATCHED],
+    browse: [/WARNING: has 3 messages on jobs\.typo/],
+  },
+  async end({client}) {
+    await addConsumer(client, 'JOBS', 'TYPO', {filter_subject: 'jobs.typo'})
+    startWorker(client, 'JOBS', 'TYPO', 10)
+  },
+}
+
+const replayed: Scenario = {
+  name: 'a dead letter is replayed, and its original stays in the stream',
+  async begin({client, app}) {
+    await app('dead-letters setup')
+    await client.createStream('ORDERS', {num_replicas: 3})
+    await addConsumer(client, 'ORDERS', 'NEW', {max_deliver: 2})
+    await client.storeNumbers('orders.new', 1)
+    await failMessage(client, 'ORDERS', 'NEW', 2)
+  },
+  reports: {
+    doctor: [/has 1 dead letter/, /0 critical, 1 warning/],
+    lint: [/has 1 dead letter/, /0 critical, 1 warning/],
+    unhealthy: [],
+    browse: [/WARNING: has 1 dead letter/],
+  },
+  async end({client, app}) {
+    expect(await app('dead-letters replay --stream ORDERS --force')).toMatchObject({code: 0})
+    expect(await app('consumer next ORDERS NEW')).toMatchObject({code: 0})
+    await expect
+      .poll(() => client.api('CONSUMER.INFO.ORDERS.NEW'))
+      .toMatchObject({num_redelivered: 1, num_ack_pending: 0})
+  },
+}
+
+const paused: Scenario = {
+  name: 'a consumer is paused',
+  async begin({client, app}) {
+    await client.createStream('ORDERS', {num_replicas: 3})
+    await addConsumer(client, 'ORDERS', 'NEW')
+    await app('consumer pause ORDERS NEW 1h --force')
+  },
+  reports: {
+    doctor: [/NEW of ORDERS in account APP.*is paused/],
+    lint: [/ORDERS > NEW.*is paused/, /nats consumer resume ORDERS NEW/],
+    unhealthy: [/ORDERS .* NEW .*is paused/],
+    browse: [/WARNING: NEW is paused/],
+  },
+  async end({app}) {
+    await app('consumer resume ORDERS NEW --force')
+  },
+}
 
 testScenarios([
-  {
-    name: 'a paused consumer',
-    async begin({client, app}) {
-      await client.createStream('ORDERS', {num_replicas: 3})
-      await app.each([
-        'consumer add ORDERS NEW --pull --defaults',
-        'consumer pause ORDERS NEW 1h --force',
-      ])
-    },
-    reports: {
-      ...SILENT,
-      doctor: [/NEW of ORDERS in account APP.*is paused/],
-      lint: [/ORDERS > NEW.*is paused/, /nats consumer resume ORDERS NEW/],
-      unhealthy: [/ORDERS .* NEW .*is paused/],
-      browse: [/WARNING: NEW is paused/],
-    },
-    async end({app}) {
-      await app('consumer resume ORDERS NEW --force')
-    },
-  },
+  healthy,
+  behind,
+  overtaken(
+    'a message limit deletes unread messages',
+    {max_msgs: 500},
+    /limit of 500 messages deletes unread messages now/,
+  ),
+  overtaken(
+    'the max age will delete unread messages',
+    {max_age: 600e9},
+    /max age of 10m0s deletes unread messages in about \d+m/,
+  ),
+  exhausted(undefined),
+  exhausted('2.10'),
+  unmatched,
+  replayed,
+  paused,
 ])

@@ -76,6 +76,17 @@ const CONSUMER_INFO = {
   ts: NOW,
 }
 
+/** The state of that consumer after it delivered some of its unacknowledged messages again. */
+const redelivering = (count: number, unacknowledged = 5) => ({
+  num_redelivered: count,
+  num_ack_pending: unacknowledged,
+  delivered: {
+    ...CONSUMER_INFO.delivered,
+    consumer_seq: 45 + unacknowledged + count,
+    stream_seq: 945 + unacknowledged,
+  },
+})
+
 type Change = {
   config?: object
   state?: object
@@ -171,7 +182,19 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     'has 50 messages waiting, no active client',
     'consumer info S C',
   ],
-  ['redelivered', {consumers: [{num_redelivered: 2}]}, 'has 2 redeliveries', 'consumer info S C'],
+  [
+    'behind',
+    {},
+    'is 55 messages behind, the oldest undelivered is at least 1m0s old; one sample does not show whether it grows, or reaches a limit of the stream',
+    'consumer info S C',
+  ],
+  [
+    'stuck-messages',
+    {config: {retention: 'workqueue'}},
+    'has 45 messages stuck in the work queue after the last delivery',
+    'stream subjects S',
+  ],
+  ['redelivered', {consumers: [redelivering(2)]}, 'has 2 redeliveries', 'consumer info S C'],
   [
     'paused',
     {consumers: [{paused: true, config: {pause_until: 'x'}}]},
@@ -291,7 +314,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
   ],
   [
     'ack-wait',
-    {consumers: [{num_redelivered: 2, config: {ack_wait: 10e9}}]},
+    {consumers: [{...redelivering(2), config: {ack_wait: 10e9}}]},
     'redelivered 2 of 5 unacknowledged messages after an ack wait of 10.00s',
     'consumer edit S C --wait 40s',
   ],
@@ -459,16 +482,22 @@ const HEALTHY: [StreamRule, Change][] = [
   ['even-replicas', {config: {num_replicas: 5}}],
   ['max-deliver', {config: {retention: 'workqueue'}}],
   ['max-deliver', {consumers: [{config: {max_deliver: -1}}]}],
+  ['behind', {consumers: [{num_pending: 0}]}],
+  ['stuck-messages', {config: {retention: 'workqueue'}, state: {messages: 55, first_seq: 946}}],
+  // The server still counts a message that had its last delivery.
+  ['redelivered', {consumers: [{num_redelivered: 1, num_ack_pending: 0}]}],
+  ['redelivered', {consumers: [{num_redelivered: 1}]}],
+  ['ack-wait', {consumers: [{num_redelivered: 1}]}],
   ['ack-wait', {}],
-  ['ack-wait', {consumers: [{num_redelivered: 2, config: {backoff: [1e9]}}]}],
+  ['ack-wait', {consumers: [{...redelivering(2), config: {backoff: [1e9]}}]}],
   // Without clients, a longer ack wait does not help.
   [
     'ack-wait',
-    {consumers: [{num_redelivered: 2, ack_floor: {last_active: '2026-12-18T14:00:00Z'}}]},
+    {consumers: [{...redelivering(2), ack_floor: {last_active: '2026-12-18T14:00:00Z'}}]},
   ],
   ['ack-pending', {consumers: [{config: {max_ack_pending: -1}, num_ack_pending: 5000}]}],
   // Clients fail to process their messages.
-  ['ack-pending', {consumers: [{num_ack_pending: 1000, num_redelivered: 1000}]}],
+  ['ack-pending', {consumers: [redelivering(1000, 1000)]}],
   ['push', {consumers: [{config: {deliver_subject: 'monitor'}}]}],
   ['unused', {}],
   ['unused', {consumers: [{delivered: {consumer_seq: 9}, ack_floor: {}, num_waiting: 0}]}],
@@ -515,7 +544,7 @@ test('a general problem is left out if a more specific check explains it, but ne
     )
   }
 
-  expect(found({num_redelivered: 1})).toEqual(['ack-wait'])
+  expect(found(redelivering(1))).toEqual(['ack-wait'])
   expect(found({num_ack_pending: 1000})).toEqual(['ack-pending'])
   expect(found({num_ack_pending: 1000, ack_floor: {}})).toEqual(['blocked'])
   const config = {...CONSUMER_INFO.config, max_batch: 5000}
