@@ -14,6 +14,8 @@ import {
 import {writeNamedFile} from '../lib/os/files.ts'
 import {showLive} from '../lib/output/live-screen.ts'
 import {
+  createPortSource,
+  createSystemSource,
   createTopReader,
   firstConnections,
   HostNames,
@@ -22,7 +24,7 @@ import {
   SORT_ORDERS,
   type TopReading,
 } from '../lib/server/top.ts'
-import {parseSeconds} from '../lib/system/flags.ts'
+import {monitor, parseSeconds} from '../lib/system/flags.ts'
 import {onlyServer} from '../lib/system/servers.ts'
 
 /**
@@ -45,6 +47,7 @@ export default class Top extends NatsCommand {
   static override examples = examples(
     'n1 --sort bytes_to',
     'n1 --json',
+    '--monitor http://localhost:8222',
     'n1 --output - --delimiter ,',
   )
   static override args = {
@@ -70,6 +73,7 @@ export default class Top extends NatsCommand {
       summary: 'Write the result to a file, or - for stdout',
     }),
     delimiter: text('TEXT', 'Write only the connections, with this column delimiter'),
+    monitor,
   }
 
   /** `rates` are per second, and absent with `--max-refresh 1`. */
@@ -82,10 +86,13 @@ export default class Top extends NatsCommand {
     const view = {sort, subs, lookup, raw, host: hosts.of}
 
     const {timeout} = await this.settings()
-    const servers = await this.servers()
+    const servers = await this.servers(flags)
     const name = args.name ?? (await onlyServer(servers))
 
-    const read = createTopReader(servers, await this.connect(), timeout.value, name)
+    const source = flags.monitor
+      ? createPortSource(servers)
+      : createSystemSource(servers, await this.connect(), timeout.value)
+    const read = createTopReader(source, name)
     const next = async () => {
       const options = {subscriptions: view.subs, sort: view.sort, limit: Math.max(conns, PAGE)}
       const reading = await read(options)

@@ -28,7 +28,7 @@ import {
 } from './output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from './output/terminal.ts'
 import {writeWarning} from './output/warning.ts'
-import type {Servers} from './system/servers.ts'
+import type {ServerSource, Servers} from './system/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
@@ -241,10 +241,16 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected readonly isAboutOwnAccount: boolean = false
 
   /**
-   * All servers of the system, through a connection to the system account, or the servers in an
-   * archive.
+   * All servers of the system, through a connection to the system account; or the servers in an
+   * archive, or those at some monitoring ports.
    */
-  protected async servers(archive?: string): Promise<Servers> {
+  protected async servers({archive, monitor}: ServerSource = {}): Promise<Servers> {
+    refuseContradictions({archive, monitor}, {archive: ['monitor']})
+    if (monitor) {
+      const {MonitoredServers} = await import('./system/monitoring/servers.ts')
+      return MonitoredServers.open(monitor, await this.settings())
+    }
+
     if (archive !== undefined) return (await import('./system/archive.ts')).Archive.open(archive)
     const nc = await (this.isAboutOwnAccount ? this.connect() : this.connections.connectSystem())
     const {timeout} = await this.settings()

@@ -5,8 +5,13 @@ import {getServerInfo} from '../../lib/connection/servers.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'
 import {renderServerInfo} from '../../lib/server/info.ts'
 import type {Answer} from '../../lib/system/answer.ts'
-import {archive} from '../../lib/system/flags.ts'
-import {byNameOrId, collectAnswers, type ServerSelection} from '../../lib/system/servers.ts'
+import {sourceFlags} from '../../lib/system/flags.ts'
+import {
+  byNameOrId,
+  collectAnswers,
+  complete,
+  type ServerSelection,
+} from '../../lib/system/servers.ts'
 
 export default class ServerInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -16,36 +21,40 @@ export default class ServerInfo extends NatsCommand {
   static override args = {
     server: Args.string({description: 'Name or id of the server (default: the connected one)'}),
   }
-  static override flags = {archive}
+  static override flags = sourceFlags
 
   async run() {
     const {args, flags} = await this.parse(ServerInfo)
-    const select = await this.selectServer(args.server, flags.archive)
-    const servers = await this.servers(flags.archive)
+    const isConnected = !flags.archive && !flags.monitor
+    const select = await this.selectServer(args.server, isConnected)
+    const servers = await this.servers(flags)
 
-    const {answers} = await collectAnswers(servers, {
+    const {answers, faults} = await collectAnswers(servers, {
       kind: 'VARZ',
       select,
-      expect: flags.archive ? undefined : 1,
+      expect: isConnected || (flags.monitor && args.server) ? 1 : undefined,
     })
 
-    const {server, data} = only(answers)
+    const {server, data} = only(answers, flags.archive ? '--archive' : '--monitor')
     this.log(renderServerInfo(server, data))
-    return data as Varz
+    return complete(data as Varz, flags.monitor ? faults : [])
   }
 
-  private async selectServer(nameOrId?: string, archive?: string): Promise<ServerSelection> {
+  private async selectServer(
+    nameOrId: string | undefined,
+    isConnected: boolean,
+  ): Promise<ServerSelection> {
     if (nameOrId) return byNameOrId(nameOrId)
-    if (archive) return {}
+    if (!isConnected) return {}
 
     const {server_id: id, server_name: name} = getServerInfo(await this.connect())
     return {id, name}
   }
 }
 
-function only(answers: Answer[]): Answer {
+function only(answers: Answer[], flag: string): Answer {
   const [answer, other] = answers
   if (answer && !other) return answer
   const names = answers.map(({server}) => server.name).toSorted()
-  throw new UsageError('--archive has several servers', `name one of ${names.join(', ')}`)
+  throw new UsageError(`${flag} has several servers`, `name one of ${names.join(', ')}`)
 }

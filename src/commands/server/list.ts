@@ -13,8 +13,8 @@ import {
   toServerRow,
 } from '../../lib/server/list.ts'
 import type {Answer, ServerInfo} from '../../lib/system/answer.ts'
-import {archive, selected, selection} from '../../lib/system/flags.ts'
-import {complete} from '../../lib/system/servers.ts'
+import {selected, selection, sourceFlags} from '../../lib/system/flags.ts'
+import {complete, describeUnchecked} from '../../lib/system/servers.ts'
 
 export default class ServerList extends NatsCommand {
   readonly impact = 'reads'
@@ -39,15 +39,15 @@ export default class ServerList extends NatsCommand {
     }),
     csv: Flags.boolean({summary: 'Print CSV with exact numbers'}),
     ...selection,
-    archive,
+    ...sourceFlags,
   }
   static override contradictions = [{csv: ['json']}]
 
-  /** Each server's `STATSZ` response. For an archive it is composed of the archived responses. */
+  /** Each server's `STATSZ` response. With `--archive` or `--monitor` it is composed of other responses. */
   async run() {
     const {args, flags} = await this.parse(ServerList)
     const {expect} = args
-    const servers = await this.servers(flags.archive)
+    const servers = await this.servers(flags)
 
     const found: (ServerRow & {whole?: {server: ServerInfo; statsz: Statsz}})[] = []
     const read = (answer: Answer) => {
@@ -59,7 +59,7 @@ export default class ServerList extends NatsCommand {
     }
 
     const question = {kind: 'STATSZ', select: selected(flags), expect: expect || undefined} as const
-    const {faults, active} = await servers.ask(question, read)
+    const {faults, active, unchecked} = await servers.ask(question, read)
 
     const rows = orderServers(found, flags.sort, flags.reverse)
     if (flags.csv) {
@@ -75,6 +75,7 @@ export default class ServerList extends NatsCommand {
       this.warn(`${number(active)} servers are active, more than ${expect}`)
     }
 
+    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
     return complete(
       rows.map(({whole}) => whole),
       faults,

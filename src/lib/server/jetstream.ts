@@ -318,8 +318,16 @@ export function renderLeaders(leaders: LeaderCount[], of: 'streams' | 'consumers
   ).text()
 }
 
-/** A warning for a group that lacks servers or a leader. */
-export function quorumWarning({leader, size, answered, quorum}: MetaState): string[] {
+/**
+ * A warning for a group that lacks servers or a leader.
+ *
+ * @param hasUnchecked whether some servers were not asked, and so may be running
+ */
+export function quorumWarning(
+  {leader, size, answered, quorum}: MetaState,
+  hasUnchecked = false,
+): string[] {
+  if (hasUnchecked) return leader ? [] : ['the JetStream meta group has no leader']
   if (leader && answered >= size) return []
   const state = leader ? '' : 'has no leader, and '
   return [

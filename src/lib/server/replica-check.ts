@@ -7,13 +7,15 @@ import {renderCsv} from '../output/csv.ts'
 import {number} from '../output/human.ts'
 import {renderTable, type TableOptions} from '../output/table.ts'
 import {type Answer, type Fault, isFault, readAnswer} from '../system/answer.ts'
-import {archive, parseSeconds} from '../system/flags.ts'
-import {complete, type Servers} from '../system/servers.ts'
+import {parseSeconds, sourceFlags} from '../system/flags.ts'
+import {complete, describeUnchecked, type Servers} from '../system/servers.ts'
 import {
   ALL_REPLICAS,
   type Compared,
   compareReplicas,
   isInSync,
+  markUnchecked,
+  NOT_CHECKED,
   type Replica,
   readHealth,
 } from './replicas.ts'
@@ -34,7 +36,7 @@ export const checkFlags = {
   }),
   'read-timeout': seconds({summary: 'Time to wait for the servers, instead of --timeout'}),
   csv: Flags.boolean({summary: 'Print CSV'}),
-  archive,
+  ...sourceFlags,
 }
 
 type Cell = string | Integer
@@ -66,7 +68,7 @@ export const formatPeers = ({peers}: Replica) =>
 
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
-  static override contradictions = [{stdin: ['archive', 'health'], csv: ['json']}]
+  static override contradictions = [{stdin: ['archive', 'monitor', 'health'], csv: ['json']}]
 
   /** @param isWanted whether the flags select a replica */
   protected async check<R extends Replica>(
@@ -75,12 +77,12 @@ export abstract class ReplicaCheck extends NatsCommand {
     isWanted: (replica: R) => boolean,
   ): Promise<(R & Compared)[]> {
     const {expected, 'read-timeout': timeout, 'raft-group': raftGroup, csv} = flags
-    if (timeout !== undefined) this.globals = {...this.globals, timeout: `${timeout}ms`}
-    const servers = flags.stdin ? recordedServers : await this.servers(flags.archive)
+    if (timeout !== undefined) this.globals.timeout = `${timeout}ms`
+    const servers = flags.stdin ? recordedServers : await this.servers(flags)
     const names = new Set<string>()
     const replicas: R[] = []
 
-    const {faults} = await servers.ask(
+    const {faults, unchecked} = await servers.ask(
       {kind: 'JSZ', options: ALL_REPLICAS, expect: expected},
       (answer) => {
         names.add(answer.server.name)
@@ -94,9 +96,9 @@ export abstract class ReplicaCheck extends NatsCommand {
 
     const getHealth = flags.health ? await readHealth(servers) : () => undefined
 
-    const groups = compareReplicas(replicas, kind.compared).map((group) =>
-      group.map((replica) => ({...replica, health: getHealth(replica)})),
-    )
+    const groups = compareReplicas(replicas, kind.compared)
+      .map((group) => (flags.monitor ? markUnchecked(group, names) : group))
+      .map((group) => group.map((replica) => ({...replica, health: getHealth(replica)})))
     const differing = groups.filter((group) => !group.every(isInSync))
     const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
 
@@ -110,7 +112,14 @@ export abstract class ReplicaCheck extends NatsCommand {
 
     this.log(() => render(kind, shown, flags))
 
+    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
     complete(shown, faults, names.size)
+
+    const partial = groups.filter((group) => group.some(({status}) => status === NOT_CHECKED))
+    if (partial.length > 0) {
+      const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
+      throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
+    }
     if (differing.length === 0) return shown
 
     const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`

@@ -88,6 +88,21 @@ function compareGroup(group: Group, figures: {[figure: string]: string}): Compar
   return [...group.map(compare), ...missing].sort((a, b) => (a.server < b.server ? -1 : 1))
 }
 
+export const NOT_CHECKED = 'NOT CHECKED'
+
+/**
+ * For monitoring ports: a replica on a server that was not asked is not missing, and one that was
+ * compared with no other is not known to be in sync.
+ */
+export function markUnchecked(group: Compared[], answered: Set<string>): Compared[] {
+  const seen = group.filter(({server}) => answered.has(server))
+  const isAlone = seen.length === 1 && group.length > 1
+  return group.map((replica) => {
+    const isUnchecked = !seen.includes(replica) || (isAlone && replica.status === 'IN SYNC')
+    return isUnchecked ? {...replica, status: NOT_CHECKED} : replica
+  })
+}
+
 /** In percent, with two decimals; 100 if the expected value is 0. */
 function difference(value: Integer = 0, expected: Integer = 0): number {
   const own = Number(value)

@@ -11,8 +11,8 @@ import {watchReport} from '../output/watch.ts'
 import {pad, textWidth} from '../output/width.ts'
 import type {Answer, Fault} from '../system/answer.ts'
 import {conform} from '../system/conform.ts'
-import {archive, csvAndWatch, selected, selection} from '../system/flags.ts'
-import {complete, describeFaults, type EndpointKind} from '../system/servers.ts'
+import {csvAndWatch, selected, selection, sourceFlags} from '../system/flags.ts'
+import {complete, describeFaults, describeUnchecked, type EndpointKind} from '../system/servers.ts'
 
 export {type Order, rank, sortFlag} from '../flags/rank.ts'
 
@@ -22,7 +22,7 @@ export const viewFlags = {
   ...csvAndWatch,
 }
 
-export const reportFlags = {...viewFlags, ...selection, archive}
+export const reportFlags = {...viewFlags, ...selection, ...sourceFlags}
 
 export const reportArgs = {
   limit: countArg({description: 'Stop after responses from this many servers (default: all)'}),
@@ -60,26 +60,33 @@ export abstract class ReportCommand extends NatsCommand {
   /**
    * Prints a report: once, or repeatedly with --watch.
    *
+   * @param create its `unchecked` has the servers that --monitor has left out of the requests so far
    * @throws CliError if some servers (9) or all of them are missing
    */
   protected async report<T>(
     flags: ReportFlags,
     limit: number | undefined,
-    create: (ask: AskForReport) => Promise<ServerReport<T>>,
+    create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
   ) {
-    const servers = await this.servers(flags.archive)
+    const servers = await this.servers(flags)
     const round = async () => {
       const faults: Fault[] = []
-      const report = await create(async (kind, options, read) => {
+      const unchecked = new Set<string>()
+      const ask: AskForReport = async (kind, options, read) => {
         const outcome = await servers.ask(
           {kind, options, select: selected(flags), expect: limit || undefined},
           read,
         )
         const known = faults.map(({server}) => server)
         faults.push(...outcome.faults.filter(({server}) => !known.includes(server)))
-      })
+        for (const name of outcome.unchecked ?? []) unchecked.add(name)
+      }
 
-      const warnings = (report.warnings ?? []).map((warning) => `WARNING: ${warning}`)
+      const report = await create(ask, unchecked)
+      const warnings = [
+        ...(report.warnings ?? []).map((warning) => `WARNING: ${warning}`),
+        ...describeUnchecked([...unchecked]),
+      ]
       const missing = faults.length > 0 ? [`Not included: ${describeFaults(faults)}`] : []
       return {...report, warnings, faults, notes: [...warnings, ...missing]}
     }

@@ -3,8 +3,14 @@ import {NatsCommand} from '../command.ts'
 import {count, countArg, filterFlag, type Given} from '../flags/flags.ts'
 import {write} from '../output/stdout.ts'
 import type {Answer} from '../system/answer.ts'
-import {archive, selection} from '../system/flags.ts'
-import {complete, type EndpointKind, KINDS, type ServerSelection} from '../system/servers.ts'
+import {selection, sourceFlags} from '../system/flags.ts'
+import {
+  complete,
+  describeUnchecked,
+  type EndpointKind,
+  KINDS,
+  type ServerSelection,
+} from '../system/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
 export const wait = countArg({
@@ -20,7 +26,7 @@ export const pagedFlags = {
   tags: selection.tags,
   limit: count({summary: 'Print one page with this many entries instead of the whole list'}),
   offset: count({summary: 'Print one page, starting at this entry (the first is 0)'}),
-  archive,
+  ...sourceFlags,
 }
 
 const unused = {
@@ -60,7 +66,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
     flags: RequestFlags,
     {options = {}, wait, wanted}: Request = {},
   ): Promise<void> {
-    const {limit, offset, archive} = flags
+    const {limit, offset} = flags
     const isPaged = 'list' in KINDS[kind]
     if (!isPaged) warnOfPages(flags, this.warn)
     const given = Object.entries({...options, limit, offset}).filter(
@@ -76,9 +82,9 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       onePage: isPaged && (limit !== undefined || offset !== undefined),
     }
 
-    const servers = await this.servers(archive)
+    const servers = await this.servers(flags)
     const printed = new Set<string>()
-    const {faults} = await servers.ask(question, (answer) => {
+    const {faults, unchecked} = await servers.ask(question, (answer) => {
       const {id} = answer.server
       if (wanted?.(answer) === false || (wait && printed.size >= wait && !printed.has(id))) return
       printed.add(id)
@@ -86,6 +92,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       const {text} = answer
       write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
     })
+    for (const warning of describeUnchecked(unchecked)) this.warn(warning)
     complete(undefined, faults, printed.size)
   }
 }

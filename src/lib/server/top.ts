@@ -10,9 +10,17 @@ import {renderCsv} from '../output/csv.ts'
 import {dateTime, number} from '../output/human.ts'
 import {type Span, styled} from '../output/sanitize.ts'
 import {renderTable} from '../output/table.ts'
-import {isFault, readAnswer, type ServerInfo} from '../system/answer.ts'
+import {type Answer, isFault, readAnswer, type ServerInfo} from '../system/answer.ts'
 import {conform, integers, pick, texts} from '../system/conform.ts'
-import {collectAnswers, describeFaults, noSuchServer, type Servers} from '../system/servers.ts'
+import {
+  askOne,
+  byNameOrId,
+  collectAnswers,
+  describeFaults,
+  noSuchServer,
+  type Question,
+  type Servers,
+} from '../system/servers.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {describeSilence, MAX_AGE_MS} from './watch.ts'
 
@@ -48,6 +56,37 @@ export type TopReading = {
   problem?: string
 }
 
+/** How to find a server by its name or id, and ask it. */
+type TopSource = {
+  find(wanted: string): Promise<ServerInfo>
+  ask(question: Question & {server: ServerInfo}, maxWait: number): Promise<Answer>
+  noteSilence?(): void
+}
+
+export const createSystemSource = (
+  servers: Servers,
+  nc: NatsConnection,
+  timeout: number,
+): TopSource => ({
+  find: (wanted) => findServer(servers, wanted),
+  async ask({kind, server, options = {}}, maxWait) {
+    const reply = await nc.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, toJson(options), {
+      timeout: Math.min(timeout, maxWait),
+    })
+    const answer = readAnswer(reply.string())
+    if (isFault(answer)) throw new CliError(describeFaults([answer]))
+    return answer
+  },
+  noteSilence: () => checkLiveness(nc),
+})
+
+/** @param servers those of --monitor */
+export const createPortSource = (servers: Servers): TopSource => ({
+  find: async (wanted) =>
+    (await askOne(servers, {kind: 'VARZ', select: byNameOrId(wanted)})).server,
+  ask: (question) => askOne(servers, {...question, onePage: true}),
+})
+
 /**
  * Returns a function that reads the state of one server repeatedly, also after it restarts. The
  * function takes the options of CONNZ. It throws a CliError if the first request fails. If a later
@@ -55,32 +94,23 @@ export type TopReading = {
  *
  * @param wanted name or id of the server
  */
-export function createTopReader(
-  servers: Servers,
-  nc: NatsConnection,
-  timeout: number,
-  wanted: string,
-) {
+export function createTopReader(source: TopSource, wanted: string) {
   let name = wanted
-  let id: string | undefined
+  let found: ServerInfo | undefined
   let last: TopReading | undefined
   let respondedAt = 0
-
-  const ask = async (kind: 'VARZ' | 'CONNZ', options: object) => {
-    const maxWait = last ? Math.min(timeout, MAX_WAIT_MS) : timeout
-    const reply = await nc.request(`$SYS.REQ.SERVER.${id}.${kind}`, toJson(options), {
-      timeout: maxWait,
-    })
-    const answer = readAnswer(reply.string())
-    if (isFault(answer)) throw new CliError(describeFaults([answer]))
-    return answer
-  }
 
   return async (options: object): Promise<TopReading> => {
     try {
       // The id changes with a restart.
-      if (id === undefined) ({name, id} = await findServer(servers, name))
-      const [varz, connz] = await allInOrder([ask('VARZ', {}), ask('CONNZ', options)])
+      found ??= await source.find(name)
+      name = found.name
+
+      const maxWait = last ? MAX_WAIT_MS : Infinity
+      const [varz, connz] = await allInOrder([
+        source.ask({kind: 'VARZ', server: found}, maxWait),
+        source.ask({kind: 'CONNZ', server: found, options}, maxWait),
+      ])
       const server = pick(varz.data, SERVER)
       const list = conform(connz.data, {total: 0 as Integer, connections: [{}]})
       const connections = list.connections.map((connection) => pick(connection, CONNECTION))
@@ -97,8 +127,8 @@ export function createTopReader(
       return last
     } catch (error) {
       if (!last) throw error
-      id = undefined
-      checkLiveness(nc)
+      found = undefined
+      source.noteSilence?.()
       const connections = performance.now() - respondedAt < MAX_AGE_MS ? last.connections : []
       return {...last, connections, rates: undefined, problem: describeSilence(respondedAt)}
     }

@@ -166,15 +166,19 @@ export async function askStatistics(
   const gateways = await collectData(archive, 'GATEWAYZ')
   return archive.ask({kind: 'VARZ', select, expect}, (answer) => {
     const {id} = answer.server
-    const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pick(answer.data, VARIABLES)
-    const data = {
-      ...variables,
-      ...traffic({in_msgs, in_bytes, out_msgs, out_bytes}),
-      routes: readRoutes(routes.get(id)),
-      gateways: readGateways(gateways.get(id)),
-    }
-    read({...answer, data})
+    read({...answer, data: toStatistics(answer.data, routes.get(id), gateways.get(id))})
   })
+}
+
+/** Builds the data of STATSZ from that of VARZ, ROUTEZ and GATEWAYZ. */
+export function toStatistics(varz: Json, routez: unknown, gatewayz: unknown): Json {
+  const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pick(varz, VARIABLES)
+  return {
+    ...variables,
+    ...traffic({in_msgs, in_bytes, out_msgs, out_bytes}),
+    routes: readRoutes(routez),
+    gateways: readGateways(gatewayz),
+  }
 }
 
 /** The responses by server id; empty if the archive has none of this kind. */

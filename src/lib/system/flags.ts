@@ -25,10 +25,18 @@ export const selected = ({
   tags,
 })
 
-export const archive = text(
-  'FILE',
-  'Read from an archive of `nats audit gather` instead of live servers',
-)
+const archive = text('FILE', 'Read from an archive of `nats audit gather` instead of live servers')
+
+export const monitor = Flags.string({
+  helpValue: 'URL',
+  multiple: true,
+  multipleNonGreedy: true,
+  summary:
+    'Read these HTTP monitoring ports instead of using the system account (repeatable, or with commas)',
+})
+
+/** Sources other than the system account, for `NatsCommand.servers`. */
+export const sourceFlags = {archive, monitor}
 
 /** Milliseconds of a duration from 0; a number without a unit is seconds, as in the Go client. */
 export function parseSeconds(text: string): number | undefined {

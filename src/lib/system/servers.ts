@@ -68,9 +68,17 @@ export type RequestOutcome = {
   faults: Fault[]
   /** Number of active or expected servers, selected or not; 0 if unknown. */
   active: number
+  /**
+   * Only for monitoring ports: other servers of the system, for which no address answered. They may
+   * be healthy or down.
+   */
+  unchecked?: string[]
 }
 
-/** The servers of a system: running ones, or those in an archive. */
+/** The values of `sourceFlags`. */
+export type ServerSource = {archive?: string; monitor?: string[]}
+
+/** The servers of a system: by the system account, by monitoring ports, or in an archive. */
 export type Servers = {
   /**
    * Passes on each response as it arrives. A server sends a long list in several responses.
@@ -115,6 +123,12 @@ export function describeFaults(faults: Fault[]): string {
   return texts.join('; ')
 }
 
+/** The warning about `RequestOutcome.unchecked`, if it has any servers. */
+export const describeUnchecked = (unchecked: string[] = []): string[] =>
+  unchecked.length > 0
+    ? [`not checked: ${unchecked.join(', ')}; give --monitor a working address of each server`]
+    : []
+
 function describeMissing(faults: Fault[], answered: number | undefined): string {
   const named = faults.filter(({server}) => server !== undefined)
   if (answered === undefined || named.length === faults.length) {
@@ -137,7 +151,7 @@ export function complete<T>(result: T, faults: Fault[], answered?: number): T {
 export const noSystemAccount = (): CliError =>
   new CliError('this command needs a system account user', {
     exitCode: ExitCode.Auth,
-    hint: 'log in with the credentials of such a user, or select a context that has them (--context)',
+    hint: 'log in with the credentials of such a user, or select a context that has them (--context); `nats top` and `nats server list`, `info`, `report` and `doctor` can read the HTTP monitoring port instead (--monitor URL)',
   })
 
 /**
@@ -211,7 +225,7 @@ export function isSelected(
 }
 
 /** `name N1, cluster C1, tag az:1` */
-const describeSelection = ({tags = [], ...select}: ServerSelection): string =>
+export const describeSelection = ({tags = [], ...select}: ServerSelection): string =>
   [
     ...(['name', 'id', 'host', 'cluster', 'domain'] as const).flatMap((field) =>
       select[field] ? `${field} ${select[field]}` : [],

@@ -5,8 +5,13 @@ import {age, localTime, number} from '../../../lib/output/human.ts'
 import {type Row, renderRecord} from '../../../lib/output/record.ts'
 import type {Account} from '../../../lib/server/answers.ts'
 import {conform, conformEach, integers, texts} from '../../../lib/system/conform.ts'
-import {archive, selection} from '../../../lib/system/flags.ts'
-import {collectAnswers, type ServerSelection, type Servers} from '../../../lib/system/servers.ts'
+import {selection, sourceFlags} from '../../../lib/system/flags.ts'
+import {
+  collectAnswers,
+  complete,
+  type ServerSelection,
+  type Servers,
+} from '../../../lib/system/servers.ts'
 
 export default class ServerAccountInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -18,16 +23,16 @@ export default class ServerAccountInfo extends NatsCommand {
   static override args = {
     account: Args.string({required: true, description: 'Name or public key of the account'}),
   }
-  static override flags = {host: selection.host, archive}
+  static override flags = {host: selection.host, ...sourceFlags}
 
   async run() {
     const {args, flags} = await this.parse(ServerAccountInfo)
-    const found = await readAccount(await this.servers(flags.archive), args.account, {
+    const found = await readAccount(await this.servers(flags), args.account, {
       name: flags.host,
     })
 
     this.log(() => renderAccount(found))
-    return found.account as Account
+    return complete(found.account as Account, flags.monitor ? found.faults : [])
   }
 }
 
@@ -60,7 +65,7 @@ const ACCOUNT = {
  */
 async function readAccount(servers: Servers, name: string, select: ServerSelection = {}) {
   const question = {kind: 'ACCOUNTZ', options: {account: name}, select} as const
-  const {answers} = await collectAnswers(servers, question).catch((error) => {
+  const {answers, faults} = await collectAnswers(servers, question).catch((error) => {
     throw /does not exist/i.test(error.message)
       ? new NotFoundError(`account ${name} does not exist`)
       : error
@@ -73,6 +78,7 @@ async function readAccount(servers: Servers, name: string, select: ServerSelecti
       server: server.name,
       isSystem: data.system_account === account.account_name,
       now: server.time,
+      faults: faults.filter(({problem}) => !/does not exist/i.test(problem)),
     }
   })
 

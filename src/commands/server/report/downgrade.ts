@@ -74,13 +74,14 @@ export default class ServerReportDowngrade extends ReportCommand {
     reverse: reportFlags.reverse,
     csv: reportFlags.csv,
     archive: reportFlags.archive,
+    monitor: reportFlags.monitor,
   }
 
   /** `assets` has both streams and consumers. */
   async run() {
     const {args, flags} = await this.parse(ServerReportDowngrade)
     this.notice('Obtaining JetStream Asset information')
-    const result = await this.report(flags, undefined, async (ask) => {
+    const result = await this.report(flags, undefined, async (ask, unchecked) => {
       const assets = new Map<string, Asset>()
       await ask('JSZ', {accounts: true, streams: true, consumer: true, config: true}, (answer) => {
         // Each replica reports the same assets.
@@ -102,7 +103,8 @@ export default class ServerReportDowngrade extends ReportCommand {
         grouped: ['account'],
         shorten: ['consumer', 'stream', 'account'],
       })
-      const fine = 'All assets are compatible with the specified API level.'
+      const scope = unchecked.size > 0 ? 'The assets on the checked servers' : 'All assets'
+      const fine = `${scope} are compatible with the specified API level.`
 
       return {
         ...table,

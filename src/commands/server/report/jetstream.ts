@@ -54,7 +54,7 @@ export default class ServerReportJetstream extends ReportCommand {
     const options = account === undefined ? {accounts: leaders, ...details} : {account, ...details}
     const isPart = [args.limit, host, cluster, tags].some(Boolean)
 
-    return this.report(flags, args.limit, async (ask) => {
+    return this.report(flags, args.limit, async (ask, unchecked) => {
       const state = await askJetStream(ask, options, account)
       const servers = rank(state.usage, {
         by: SORTS[sort],
@@ -76,7 +76,9 @@ export default class ServerReportJetstream extends ReportCommand {
         text: () => join(tables(), '\n\n'),
         csv: table.csv,
         result: {servers, meta: state.groups, ...(leaders ? {leaders: state.leaders} : {})},
-        warnings: isPart ? [] : state.groups.flatMap(quorumWarning),
+        warnings: isPart
+          ? []
+          : state.groups.flatMap((group) => quorumWarning(group, unchecked.size > 0)),
       }
     })
   }

@@ -44,7 +44,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
       ...(args.profile === 'cpu' ? {duration: SECOND} : {}),
     }
 
-    const servers = await this.servers(flags.archive)
+    const servers = await this.servers(flags)
     const broken: Fault[] = []
     const {faults} = await servers.ask(
       {kind: 'PROFILEZ', options, select: toServerSelection(flags)},

@@ -1,0 +1,82 @@
+import {get as getPlain, type IncomingMessage} from 'node:http'
+import {get as getSecure} from 'node:https'
+import type {SecureContextOptions} from 'node:tls'
+import {CliError, ExitCode} from '../../base/errors.ts'
+import {after} from '../../base/timer.ts'
+import {bytes, goDuration} from '../../output/human.ts'
+
+/** Enough for the details of 100,000 consumers, and less than the longest string of Node. */
+const MAX_BYTES = 256 * 2 ** 20
+
+export type HttpOptions = {
+  /** For the whole response, in milliseconds. */
+  timeout: number
+  tls?: SecureContextOptions
+  signal: AbortSignal
+}
+
+/** The problem of one address. Its exit code applies if no address answers. */
+export class AddressError extends CliError {}
+
+/**
+ * Requests one page. It follows no redirect and uses no proxy, so it contacts only this address.
+ *
+ * @throws AddressError unless a whole response arrives in time
+ */
+export async function getPage(
+  url: URL,
+  {timeout, tls, signal}: HttpOptions,
+): Promise<{status: number; text: string}> {
+  const late = new AbortController()
+  const cancel = after(timeout, () => late.abort())
+  const stop = () => late.abort()
+  signal.addEventListener('abort', stop)
+
+  try {
+    signal.throwIfAborted()
+    const get = url.protocol === 'https:' ? getSecure : getPlain
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(url, {...tls, agent: false, signal: late.signal}, resolve).on('error', reject)
+    })
+    return {status: response.statusCode ?? 0, text: await readBody(response)}
+  } catch (error) {
+    if (error instanceof AddressError) throw error
+    if (late.signal.aborted) {
+      throw new AddressError(`it did not answer within ${goDuration(timeout)}`, {
+        exitCode: ExitCode.Timeout,
+      })
+    }
+    throw new AddressError(describeFailure(error as NodeJS.ErrnoException), {
+      exitCode: ExitCode.Unreachable,
+    })
+  } finally {
+    cancel()
+    signal.removeEventListener('abort', stop)
+  }
+}
+
+async function readBody(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length
+    if (size > MAX_BYTES) throw new AddressError(`its answer is larger than ${bytes(MAX_BYTES)}`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks).toString()
+}
+
+const FAILURES: {[code: string]: string} = {
+  ECONNREFUSED: 'it refused the connection',
+  ECONNRESET: 'it closed the connection',
+  ENOTFOUND: 'its host name is unknown',
+  EPROTO: 'it does not use TLS; try http://',
+}
+
+function describeFailure({code = '', message}: NodeJS.ErrnoException): string {
+  if (code.startsWith('HPE_')) return 'it does not speak HTTP; give the monitoring port'
+  if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET)/.test(code)) {
+    return `${message}; give the authority with --tlsca`
+  }
+  return FAILURES[code] ?? (message.trim() || code)
+}

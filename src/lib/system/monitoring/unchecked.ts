@@ -1,0 +1,51 @@
+import {counted} from '../../output/human.ts'
+import type {ServerInfo} from '../answer.ts'
+import {conform, conformEach} from '../conform.ts'
+import type {Links} from './port.ts'
+
+const VARIABLES = {jetstream: {meta: {leader: '', replicas: [{name: ''}]}}}
+const ROUTES = [{remote_id: '', remote_name: ''}]
+/** The name of a gateway connection is the id of the other server. */
+const GATEWAY = {connection: {name: ''}}
+
+/**
+ * Names the servers that others know, but that did not answer at any of the addresses.
+ *
+ * @param cluster leaves out other clusters
+ */
+export function findUnchecked(links: Links[], answered: ServerInfo[], cluster?: string): string[] {
+  const known = new Set(['', ...answered.flatMap(({id, name}) => [id, name])])
+  const routes = links
+    .flatMap(({routes}) => conform(routes.routes, ROUTES))
+    .filter(({remote_id: id}) => !known.has(id))
+
+  // The meta group may span several clusters.
+  const members = cluster ? [] : links.flatMap(listMetaMembers)
+  const names = new Set(
+    [...routes.map(({remote_name: name}) => name), ...members].filter((name) => !known.has(name)),
+  )
+
+  // Routes of 2.9 have no names.
+  const unnamed = new Set(routes.map(({remote_id: id}) => id)).size - names.size
+  const gateways = cluster ? [] : links.flatMap(listGateways)
+  const clusters = new Set(gateways.filter(({id}) => !known.has(id)).map(({name}) => name))
+
+  return [
+    ...[...names].toSorted(),
+    ...(unnamed > 0 ? [counted(unnamed, 'unnamed server')] : []),
+    ...[...clusters].toSorted().map((name) => `servers of cluster ${name}`),
+  ]
+}
+
+function listMetaMembers({variables}: Links): string[] {
+  const {leader, replicas} = conform(variables, VARIABLES).jetstream.meta
+  return [leader, ...replicas.map(({name}) => name)]
+}
+
+function listGateways({gateways}: Links): {name: string; id: string}[] {
+  const outbound = Object.entries(conformEach(gateways.outbound_gateways, GATEWAY))
+  const inbound = Object.entries(conformEach(gateways.inbound_gateways, [GATEWAY]))
+  return [...outbound, ...inbound].flatMap(([name, remotes]) =>
+    [remotes].flat().map(({connection}) => ({name, id: connection.name})),
+  )
+}
