@@ -7,8 +7,9 @@ import {
   readWholeSystem,
   renderDiagnosis,
 } from '../../lib/diagnosis/doctor.ts'
+import {completeDiagnosis, readMonitoredSystem} from '../../lib/diagnosis/unchecked.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
-import {archive} from '../../lib/system/flags.ts'
+import {sourceFlags} from '../../lib/system/flags.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
@@ -26,12 +27,13 @@ export default class ServerDoctor extends NatsCommand {
   static override summary = 'Diagnose problems on all servers'
   static override description =
     'Shows each problem with the affected servers, streams, consumers or accounts, and a command that shows details. Critical ' +
-    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
+    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account, or --monitor. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
   static override examples = examples(
     '',
     '--skip monitoring --skip versions',
     '--check certificates --expire-warn 30d --json',
     '--archive incident.zip',
+    '--monitor n1:8222,n2:8222,n3:8222',
   )
   static override contradictions = [{check: ['skip' as const]}]
   static override exitCodes = {0: 'no problems', 1: 'warnings', 2: 'critical problems'}
@@ -52,7 +54,7 @@ export default class ServerDoctor extends NatsCommand {
       {'expire-warn': duration({summary: 'Warn about certificates that expire within this time'})},
       {'expire-warn': '14d'},
     ),
-    archive,
+    ...sourceFlags,
   }
 
   /** The worst findings come first. */
@@ -75,9 +77,13 @@ export default class ServerDoctor extends NatsCommand {
       (name) => (name === 'servers' || check.includes(name)) && !left.includes(name),
     )
 
-    const system = await readWholeSystem(await this.servers(flags.archive))
+    const servers = await this.servers(flags)
+    const {system, unchecked} = flags.monitor
+      ? await readMonitoredSystem(servers)
+      : {system: await readWholeSystem(servers), unchecked: []}
     // A check that is asked for by name counts, even if it is only advice otherwise.
-    const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
+    const found = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
+    const diagnosis = flags.monitor ? completeDiagnosis(found, unchecked, flags.monitor) : found
 
     this.log(await renderDiagnosis(diagnosis))
     if (diagnosis.status === 'ok') return diagnosis

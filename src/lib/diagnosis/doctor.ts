@@ -191,6 +191,8 @@ export type Diagnosis = {
   servers: number
   streams: number
   accounts: number
+  /** With `--monitor`: servers for which no address answered, and what only they can tell. */
+  not_checked?: string[]
 }
 
 /** Checks whose findings are advice, and no problem of a running system. */
@@ -238,11 +240,12 @@ export function renderDiagnosis({
   checks,
   servers,
   streams,
+  not_checked,
 }: Diagnosis): Promise<Text> {
   const scope = [
     counted(servers, 'server'),
     counted(streams, 'stream'),
     counted(checks.length, 'check'),
   ]
-  return renderFindings(findings, CHECKS, scope.join(', '), notes)
+  return renderFindings(findings, CHECKS, scope.join(', '), notes, not_checked)
 }

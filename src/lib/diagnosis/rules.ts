@@ -207,8 +207,14 @@ export function differentVersions(system: System): Violation[] {
 
 export function withoutQuorum(
   object: string,
-  {leader, members, size, peers}: RaftGroup,
+  {leader, members, size, peers, isPartlySeen}: RaftGroup,
 ): Violation[] {
+  if (!leader && isPartlySeen) {
+    return [
+      {object, evidence: `no leader, according to ${members.map(({name}) => name).join(', ')}`},
+    ]
+  }
+
   const quorum = Math.floor(size / 2) + 1
   const online = leader ? 1 + peers.filter(({isOnline}) => isOnline).length : members.length
   if (leader && online >= quorum) return []
@@ -314,6 +320,9 @@ export const problemsOfStreams = ({streams}: System, check: StreamRule): Violati
 
 /** Finds accounts whose consumers give up on messages, but that have no stream for dead letters. */
 export function withoutDeadLetters({streams}: System): Violation[] {
+  // The stream may be on a server that was not asked.
+  if (streams.some(({isPartlySeen}) => isPartlySeen)) return []
+
   const accounts = [...new Set(streams.map(({account}) => account))]
   return accounts.flatMap((object) => {
     const own = streams.filter(({account}) => account === object)

@@ -31,6 +31,8 @@ export type RaftGroup = {
   members: {name: string; leader: string}[]
   leader?: string
   peers: Peer[]
+  /** Whether some members may be running, but were not asked. */
+  isPartlySeen?: boolean
 }
 
 export type SystemStream = RaftGroup & {

@@ -38,6 +38,7 @@ export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =
 
 /** Findings to show for each check and severity. */
 const MAX_SHOWN = 5
+const MAX_UNCHECKED_SHOWN = 20
 
 /**
  * Formats findings in a block for each check and severity, followed by a summary.
@@ -45,12 +46,14 @@ const MAX_SHOWN = 5
  * @param checks by their names, in the order of the blocks
  * @param scope the objects that were checked: `3 servers, 2 streams`
  * @param notes advice, which the summary does not count
+ * @param unchecked objects that could not be checked
  */
 export async function renderFindings(
   findings: Finding[],
   checks: {[name: string]: CheckText},
   scope: string,
   notes: Note[] = [],
+  unchecked: string[] = [],
 ) {
   const {red, green, bold} = await styles()
   const select = (wanted: Severity) => findings.filter(({severity}) => severity === wanted)
@@ -70,6 +73,16 @@ export async function renderFindings(
   )
 
   const sum = `${number(select('critical').length)} critical, ${counted(select('warning').length, 'warning')}`
+  if (unchecked.length > 0) {
+    const more = unchecked.length - MAX_UNCHECKED_SHOWN
+    const lines = [
+      ...unchecked.slice(0, MAX_UNCHECKED_SHOWN),
+      ...(more > 0 ? [`and ${number(more)} more`] : []),
+    ]
+    const block = styled`NOT CHECKED\n${lines.map((line) => `  ${line}\n`).join('')}`
+    return join([...blocks, block, `${sum} in ${scope}; the rest was not checked`], '\n')
+  }
+
   return join(
     [
       ...blocks,
