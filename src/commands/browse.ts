@@ -3,7 +3,8 @@ import {CliError, UsageError} from '../lib/base/errors.ts'
 import {toJson} from '../lib/base/json.ts'
 import {Browser, type BrowseTarget} from '../lib/browse/browser.ts'
 import {kvBuckets, objectBuckets} from '../lib/browse/buckets.ts'
-import {findSystemContext, forgetVariables} from '../lib/browse/contexts.ts'
+import {forgetVariables} from '../lib/browse/contexts.ts'
+import {Outage} from '../lib/browse/outage.ts'
 import {streamList} from '../lib/browse/streams.ts'
 import {connectionList, serverList, serviceList} from '../lib/browse/system.ts'
 import {chooseDecoding} from '../lib/codecs/choose.ts'
@@ -11,6 +12,7 @@ import {Decoder} from '../lib/codecs/decoder.ts'
 import {type DecodeFlags, decodeFlags} from '../lib/codecs/flags.ts'
 import {NatsCommand} from '../lib/command.ts'
 import {closeConnection} from '../lib/connection/connect.ts'
+import {findSystemContext} from '../lib/connection/context/partner.ts'
 import {findContext} from '../lib/connection/context/store.ts'
 import {withSystemLogin} from '../lib/connection/exec-login.ts'
 import type {Settings} from '../lib/connection/settings.ts'
@@ -120,9 +122,12 @@ export default class Browse extends NatsCommand {
 
     const api = createApi(nc, settings)
     const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
+    const hasSystemLogin = Boolean(findSystemContext(settings) ?? withSystemLogin(settings))
+    const outage = new Outage(hasSystemLogin ? servers : undefined)
     return {
+      outage,
       sections: [
-        streamList(api, decoder),
+        streamList(api, decoder, outage.record),
         kvBuckets(api, decoder),
         objectBuckets(api),
         serviceList(nc, api.timeout),

@@ -2,6 +2,7 @@ import {beforeAll, expect, test} from 'vitest'
 import type {LintReport} from '../../src/lib/diagnosis/lint/lint.ts'
 import {RULES} from '../../src/lib/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../src/lib/diagnosis/lint/state-rules.ts'
+import {leadsWithDeletion} from '../support/program/advice.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {startLeafNode} from '../support/servers/server.ts'
 import {type System, startSystem} from '../support/servers/system.ts'
@@ -150,6 +151,7 @@ test('finds each problem, and its commands fix it', async () => {
   )
 
   for (const command of commands.values()) {
+    expect(leadsWithDeletion(command ?? ''), command).toBe(false)
     const running = system.app.shellInTerminal(command!)
     await Promise.race([running.waitFor('stdout', /Really/).catch(() => {}), running.done])
     if (!running.hasEnded) running.write('y\r')

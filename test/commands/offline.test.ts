@@ -46,12 +46,12 @@ test('consumer ls --unhealthy names each consumer that is offline', async () => 
 test('errors name the stream or consumer that is offline', async () => {
   expect(await run('stream info GONE')).toMatchObject({
     stderr: expect.stringMatching(
-      /stream is offline \(10118\): GONE\n.*you can still delete it: nats stream rm GONE\n/,
+      /stream is offline \(10118\): GONE\n.*wait for them or start them.*: nats server doctor\n/,
     ),
   })
   expect(await run('consumer info S K1')).toMatchObject({
     stderr: expect.stringMatching(
-      /consumer is offline \(10119\): S > K1\n.*: nats consumer rm S K1\n/,
+      /consumer is offline \(10119\): S > K1\n.*: nats server doctor\n/,
     ),
   })
 })

@@ -53,7 +53,7 @@ export default class ObjectInfo extends NatsCommand {
     for (const warning of streamWarnings(info)) this.notice(`WARNING: ${warning}`)
     if (orphans?.length) {
       this.notice(
-        `Chunks without an object are of uploads in progress, or were left by interrupted ones: \`nats object del ${bucket} --orphans\` removes the latter`,
+        `Chunks without an object are of uploads in progress, or were left by interrupted ones: \`nats lint --check orphans\` finds the latter, and \`nats object del ${bucket} --orphans\` removes them`,
       )
     }
 

@@ -1,14 +1,26 @@
 import {Exit, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {
+  findAccountContext,
+  findSystemContext,
+  hasOwnLogin,
+} from '../../lib/connection/context/partner.ts'
+import {withSystemLogin} from '../../lib/connection/exec-login.ts'
+import {
+  addContexts,
   CHECKS,
   type CheckName,
   diagnose,
+  type OtherContexts,
   readWholeSystem,
   renderDiagnosis,
 } from '../../lib/diagnosis/doctor.ts'
+import {readOwnAccount} from '../../lib/diagnosis/offline.ts'
+import type {System} from '../../lib/diagnosis/system.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
+import {createApi} from '../../lib/jetstream/api.ts'
 import {archive} from '../../lib/system/flags.ts'
+import {LiveServers} from '../../lib/system/live.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
@@ -26,7 +38,7 @@ export default class ServerDoctor extends NatsCommand {
   static override summary = 'Diagnose problems on all servers'
   static override description =
     'Shows each problem with the affected servers, streams, consumers or accounts, and a command that shows details. Critical ' +
-    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
+    'problems come first. For problems of streams, that command needs a user of their account. Requires the system account. With the contexts NAME and NAME-sys it uses both, and also finds the streams of NAME whose servers are all down. The exit code is 0 without problems, 1 with warnings, and 2 with critical problems. Notes do not change it, unless --check names their check.'
   static override examples = examples(
     '',
     '--skip monitoring --skip versions',
@@ -75,13 +87,43 @@ export default class ServerDoctor extends NatsCommand {
       (name) => (name === 'servers' || check.includes(name)) && !left.includes(name),
     )
 
-    const system = await readWholeSystem(await this.servers(flags.archive))
+    const isConnected = flags.archive === undefined
+    const others = isConnected ? await this.findOtherContexts() : {}
+    const servers =
+      others.system === undefined
+        ? await this.servers(flags.archive)
+        : await this.connectServers(others.system)
+    const system = await readWholeSystem(servers)
+    if (isConnected && checks.includes('offline')) {
+      system.own = await this.readAccount(system, others)
+    }
+
     // A check that is asked for by name counts, even if it is only advice otherwise.
-    const diagnosis = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
+    const found = diagnose(system, checks, {usage: usage / 100, expiry}, flags.check && [])
+    const diagnosis = addContexts(found, others)
 
     this.log(await renderDiagnosis(diagnosis))
     if (diagnosis.status === 'ok') return diagnosis
     throw new Exit(EXIT_CODES[diagnosis.status], diagnosis)
+  }
+
+  private async findOtherContexts(): Promise<OtherContexts> {
+    const settings = await this.settings()
+    // A login that is given for this command is meant to be used.
+    const system = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
+    return system === undefined ? {account: findAccountContext(settings)} : {system}
+  }
+
+  private async connectServers(context: string): Promise<LiveServers> {
+    const {timeout} = await this.settings()
+    return new LiveServers(await this.connectTo(context), timeout.value)
+  }
+
+  /** Undefined if there is only a user of the system account. */
+  private async readAccount(system: System, others: OtherContexts) {
+    const settings = await this.loadSettings(others.account)
+    if (!others.system && !others.account && !withSystemLogin(settings)) return undefined
+    return readOwnAccount(system, async () => createApi(await this.openOther(settings), settings))
   }
 }
 

@@ -87,7 +87,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
   if (twice) {
     throw new UsageError(
       `${quote(source)} would have the target ${quote(twice.subject)} twice; servers reject that`,
-      'remove the mapping first, to change the weight or cluster: nats auth account mappings rm',
+      'see nats auth account mappings ls; remove the mapping first, to change the weight or cluster: nats auth account mappings rm',
     )
   }
 
@@ -96,7 +96,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
     if (sum > 100) {
       throw new UsageError(
         `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would be ${number(sum)} in all, of 100 at most`,
-        'remove existing mappings first: nats auth account mappings rm',
+        'lower the weight, or see nats auth account mappings ls and remove existing mappings first: nats auth account mappings rm',
       )
     }
   }

@@ -1,9 +1,11 @@
 import {describeError} from '../base/errors.ts'
+import type {Problem} from '../output/findings.ts'
 import {join, type Styles, styled, type Text} from '../output/sanitize.ts'
 import {columns, rows} from '../output/terminal.ts'
 import {cut, pad, textWidth} from '../output/width.ts'
 import {wrap} from '../output/wrap.ts'
 import {contextList} from './contexts.ts'
+import type {Outage} from './outage.ts'
 import {TextView} from './text.ts'
 import {
   type BrowsePage,
@@ -11,6 +13,7 @@ import {
   getScrollDistance,
   KEYS,
   type Prompt,
+  problemCell,
   type Size,
   type View,
 } from './view.ts'
@@ -21,6 +24,7 @@ export type BrowseTarget = {
   sections: BrowsePage[]
   /** The context or server, shown on the right. */
   place: string
+  outage?: Outage
 }
 
 type Options = {
@@ -70,6 +74,8 @@ export class Browser {
   private search: AbortController | undefined
   private notice = ''
   private fault = ''
+  /** Servers that are down, shown below the title of every page. */
+  private alert: Problem | undefined
   /** The number of the last request for data, and of the last one that is complete. */
   private requested = 1
   private completed = 0
@@ -90,7 +96,8 @@ export class Browser {
   }
 
   private get size(): Size {
-    return {width: columns(), height: Math.max(1, rows() - OTHER_LINES - statusLines())}
+    const reserved = OTHER_LINES + statusLines() + (this.alert ? 1 : 0)
+    return {width: columns(), height: Math.max(1, rows() - reserved)}
   }
 
   /** Shows a text until the next key. */
@@ -116,6 +123,7 @@ export class Browser {
     const {user, system} = process.cpuUsage(before)
     this.pausedUntil = performance.now() + (PAUSE_FACTOR * (user + system)) / 1000
     this.fault = fault
+    this.alert = this.target.outage?.describe()
     this.completed = request
 
     const waiting = this.waiting
@@ -223,6 +231,7 @@ export class Browser {
     try {
       this.target = await this.options.connect(context)
       this.notice = ''
+      this.alert = undefined
       this.section = 0
       this.pages = [opened(this.target.sections[0]!)]
     } catch (error) {
@@ -289,6 +298,7 @@ export class Browser {
       [
         join(labels, ''),
         styles.bold(this.title()),
+        ...(this.alert ? [styles.red(cut(problemCell(this.alert), size.width))] : []),
         ...lines,
         ...space,
         this.status(drawn.length > 0),

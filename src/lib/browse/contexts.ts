@@ -1,8 +1,7 @@
 import {maskUrls} from '../base/secrets.ts'
 import {READ_ONLY} from '../connection/context/context.ts'
-import {contextNames, findContext, listContexts} from '../connection/context/store.ts'
-import {resolveSettings, type Settings, textSettings} from '../connection/settings.ts'
-import {formatAddress} from '../wire/server.ts'
+import {listContexts} from '../connection/context/store.ts'
+import {textSettings} from '../connection/settings.ts'
 import {completeList, ListView} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 
@@ -42,22 +41,6 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
   })
   return createPage('Contexts', () => new ListView(source))
 }
-
-/**
- * The context with a user of the system account for the same servers: NAME-sys, as
- * `server run --context NAME` and `auth init NAME` save it. Undefined if there is none, or another
- * server was given than that of the context.
- */
-export function findSystemContext({context, server}: Settings): string | undefined {
-  const name = `${context}-sys`
-  const isOfContext = ['context', 'default'].includes(server.source.from)
-  if (context === undefined || !isOfContext || !contextNames().includes(name)) return undefined
-  const system = resolveSettings({}, {}, findContext(name))
-  return formatAddresses(system) === formatAddresses({server}) ? name : undefined
-}
-
-const formatAddresses = ({server}: Pick<Settings, 'server'>): string =>
-  server.value.map(formatAddress).sort().join(' ')
 
 /** Removes the variables that would take precedence over the settings of a context. */
 export function forgetVariables(): void {

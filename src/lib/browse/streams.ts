@@ -15,6 +15,7 @@ import {
   listReachableConsumers,
 } from '../jetstream/consumers.ts'
 import {hasOnlyDeadLetters} from '../jetstream/dead-letters.ts'
+import {isUnreachable} from '../jetstream/explain.ts'
 import {isSystemStream} from '../jetstream/name.ts'
 import {unreachable} from '../jetstream/pages.ts'
 import {type StreamInfo, streamInfo, streamNames, streamSubjects} from '../jetstream/streams.ts'
@@ -69,6 +70,7 @@ type Known = {
   rates?: {stored: number | undefined; delivered: number | undefined}
   /** Why there is no information. */
   problem?: string
+  isOffline?: boolean
 }
 
 type Streams = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
@@ -78,6 +80,7 @@ type Streams = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The name to show. */
   label?: (stream: string) => string
   item: (stream: Known) => Omit<Item, 'name'>
+  onRead?: (name: string, stream: Known | undefined) => void
 }
 
 /**
@@ -85,11 +88,12 @@ type Streams = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
  * streams by anything but their name.
  */
 export function streamSource(api: JetStreamApi, options: Streams): ListSource {
-  const {orders, isShown, label = String, item, ...source} = options
+  const {orders, isShown, label = String, item, onRead, ...source} = options
   const stored = rates()
   const delivered = rates()
   const read = cacheBriefly(async (name: string) => {
     const stream = await readStream(api, name)
+    onRead?.(name, stream)
     if (!stream?.info) return stream
 
     const count = stream.consumers
@@ -166,7 +170,12 @@ async function readStream(api: JetStreamApi, name: string): Promise<Known | unde
     return {name, info, consumers: consumers ?? []}
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    return {name, consumers: [], problem: describeError(error).message}
+    return {
+      name,
+      consumers: [],
+      problem: describeError(error).message,
+      isOffline: isUnreachable(error),
+    }
   }
 }
 
@@ -225,8 +234,13 @@ export function findWorstProblem({info, consumers, problem}: Known): Problem | u
   return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}
 }
 
-export function streamList(api: JetStreamApi, decoder: Decoder): BrowsePage {
+export function streamList(
+  api: JetStreamApi,
+  decoder: Decoder,
+  onRead?: Streams['onRead'],
+): BrowsePage {
   const source = streamSource(api, {
+    onRead,
     head: [
       'Name',
       'Subjects',

@@ -12,6 +12,7 @@ import {matchStats, renderInfo} from '../service/info.ts'
 import {Services, type Stats} from '../service/services.ts'
 import {collectAnswers, type Servers} from '../system/servers.ts'
 import {completeList, ListView} from './list.ts'
+import {readStatistics} from './outage.ts'
 import {TextView} from './text.ts'
 import {type BrowsePage, createPage} from './view.ts'
 
@@ -90,57 +91,55 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
   return createPage('Services', () => new ListView(source))
 }
 
+/** A server that is down has no row. */
+type ListedServer = {name: string; row?: ReturnType<typeof serverRow>}
+
 export function serverList(servers: Servers): BrowsePage {
   const describe = async (id: string) => {
     const {answers} = await collectAnswers(servers, {kind: 'VARZ', select: {id}, expect: 1})
     return answers.map(({server, data}) => renderServerInfo(server, data)).join('\n')
   }
 
-  const source = completeList({
+  const source = completeList<ListedServer>({
     head: ['Name', 'Cluster', 'Version', 'Conns', 'Subs', 'Mem', 'CPU %', 'Slow', 'Uptime', 'RTT'],
     layout: {shorten: [0, 1], drop: [9, 4, 2, 8, 6]},
     orders: {
       name: undefined,
-      connections: ({connections}) => connections,
-      memory: ({mem}) => mem,
-      cpu: ({cpu}) => Math.round(cpu),
+      connections: ({row}) => row?.connections ?? 0,
+      memory: ({row}) => row?.mem ?? 0,
+      cpu: ({row}) => Math.round(row?.cpu ?? 0),
     },
-    name: ({name}: ReturnType<typeof serverRow>) => name,
-    read: async () => (await collectAnswers(servers, {kind: 'STATSZ'})).answers.map(serverRow),
-    item: ({
-      name,
-      id,
-      cluster,
-      ver,
-      connections,
-      subscriptions,
-      mem,
-      cpu,
-      slow_consumers,
-      uptime,
-      rtt,
-    }) => ({
-      cells: [
-        name,
-        cluster,
-        ver,
-        number(connections),
-        number(subscriptions),
-        bytes(mem),
-        String(Math.round(cpu)),
-        number(slow_consumers),
-        duration(uptime),
-        duration(rtt),
-      ],
-      problem:
-        slow_consumers > 0
-          ? {
-              severity: 'warning',
-              evidence: `disconnected ${counted(slow_consumers, 'slow consumer')} since its start`,
-            }
-          : undefined,
-      open: () => createPage(name, () => new TextView(() => describe(id))),
-    }),
+    name: ({name}) => name,
+    async read() {
+      const {answers, down} = await readStatistics(servers)
+      const running = answers.map(serverRow).map((row) => ({name: row.name, row}))
+      return [...running, ...down.map((name) => ({name}))]
+    },
+    item: ({name, row}) => {
+      if (!row) {
+        const problem = {severity: 'critical', evidence: `${name} does not answer`} as const
+        return {cells: [name, '', 'down', '', '', '', '', '', '', ''], problem}
+      }
+
+      const {slow_consumers: slow} = row
+      const evidence = `disconnected ${counted(slow, 'slow consumer')} since its start`
+      return {
+        cells: [
+          name,
+          row.cluster,
+          row.ver,
+          number(row.connections),
+          number(row.subscriptions),
+          bytes(row.mem),
+          String(Math.round(row.cpu)),
+          number(slow),
+          duration(row.uptime),
+          duration(row.rtt),
+        ],
+        problem: slow > 0 ? {severity: 'warning', evidence} : undefined,
+        open: () => createPage(name, () => new TextView(() => describe(row.id))),
+      }
+    },
   })
   return createPage('Servers', () => new ListView(source))
 }

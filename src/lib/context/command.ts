@@ -101,7 +101,7 @@ export abstract class ContextCommand extends NatsCommand {
       if (copied && existing) {
         throw new CliError(`context "${name}" already exists`, {
           exitCode: ExitCode.Conflict,
-          hint: 'choose another name, or remove it first with `nats context rm`',
+          hint: 'choose another name, or check it with `nats context info` and remove it first with `nats context rm`',
         })
       }
 

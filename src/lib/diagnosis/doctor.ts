@@ -1,4 +1,5 @@
 import {CliError} from '../base/errors.ts'
+import {quoteForShell} from '../base/text.ts'
 import {
   type Finding,
   type Note,
@@ -11,6 +12,7 @@ import {counted, number} from '../output/human.ts'
 import type {Text} from '../output/sanitize.ts'
 import type {Servers} from '../system/servers.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
+import {offlineStreams} from './offline.ts'
 import * as rules from './rules.ts'
 import {formatStreamTitle, readSystem, type System} from './system.ts'
 
@@ -52,7 +54,10 @@ function ofStreams(check: StreamRule): Check {
 
 /** All checks, by the names that `--check` accepts. Causes come before their effects. */
 export const CHECKS = {
-  servers: critical('Servers that do not answer', 'list', rules.silentServers),
+  servers: {
+    ...critical('Servers that do not answer', 'list', rules.silentServers),
+    why: 'Start them, or look at their logs and their network.',
+  },
   routes: critical(
     'Missing routes between servers of a cluster',
     'report routes',
@@ -73,6 +78,13 @@ export const CHECKS = {
     ({streams}) =>
       streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
   ),
+  offline: {
+    severity: 'critical',
+    title: 'Streams and consumers whose servers are all down',
+    why: 'They neither store nor deliver messages until one of their servers is back.',
+    more: 'nats lint --check leader',
+    find: offlineStreams,
+  } satisfies Check,
   leader: ofStreams('leader'),
   blocked: ofStreams('blocked'),
   lost: ofStreams('lost'),
@@ -230,6 +242,19 @@ export function diagnose(
     streams,
     accounts,
   }
+}
+
+/** The contexts for suggested commands, where they differ from the one in use. */
+export type OtherContexts = {system?: string; account?: string}
+
+/** Adds the context that each suggested command needs. */
+export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContexts): Diagnosis {
+  const add = <T extends {command: string}>(item: T): T => {
+    const context = item.command.startsWith('nats server ') ? system : account
+    if (context === undefined) return item
+    return {...item, command: `${item.command} --context ${quoteForShell(context)}`}
+  }
+  return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
 }
 
 export function renderDiagnosis({

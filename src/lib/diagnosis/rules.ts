@@ -1,4 +1,4 @@
-import {describeMove, isMoveProgressing, MAX_LAG} from '../jetstream/cluster-info.ts'
+import {describeMove, isMoveProgressing, listPeers, MAX_LAG} from '../jetstream/cluster-info.ts'
 import {limitReports, unrecorded} from '../jetstream/dead-letters.ts'
 import type {Violation} from '../output/findings.ts'
 import {bytes, counted, duration, serverClock} from '../output/human.ts'
@@ -10,6 +10,7 @@ import {
   type ServerFacts,
   type Space,
 } from './servers.ts'
+import {formatNames} from './status.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -107,7 +108,8 @@ export const openMonitoring = (system: Servers): Violation[] =>
 
 /**
  * Reports servers that did not answer. If a fault has no server name, it gets the name of a server
- * that is known to other servers and did not answer.
+ * that is known to other servers and did not answer. Members of JetStream are reported for as long
+ * as they are down, although the others stop counting them.
  */
 export function silentServers({servers, faults, routes, gateways, meta}: System): Violation[] {
   const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
@@ -125,20 +127,29 @@ export function silentServers({servers, faults, routes, gateways, meta}: System)
     answered.has(id) ? [] : [`a server of cluster ${cluster}`],
   )
   const known = new Set([...connected, ...members.map(({name}) => name), ...unnamed])
-  const names = [...known].filter((name) => !answered.has(name))
+  const names = [...known].filter(
+    (name) => !answered.has(name) && !faults.some(({server}) => server === name),
+  )
 
   // A slow server may have failed to answer several questions. It is reported once.
   const distinct = faults.filter(
     ({server}, i) => !server || faults.findIndex((other) => other.server === server) === i,
   )
-  return distinct.map(({server: object = names.shift() ?? 'a server', problem}) => {
-    const links = connected.filter((name) => name === object).length
-    return {
-      object,
-      evidence:
-        links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
-    }
-  })
+  const silent = distinct.map(
+    ({server: object = names.shift() ?? 'an unknown server', problem}) => {
+      const links = connected.filter((name) => name === object).length
+      return {
+        object,
+        evidence:
+          links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
+      }
+    },
+  )
+
+  const stopped = members
+    .filter(({isOnline, isStopped}) => isStopped || !isOnline)
+    .filter(({name}) => !answered.has(name) && !silent.some(({object}) => object === name))
+  return [...silent, ...stopped.map((peer) => ({object: peer.name, evidence: offline(peer)}))]
 }
 
 /** Finds pairs of servers without a route, so that messages of one do not reach the other. */
@@ -205,12 +216,14 @@ export function differentVersions(system: System): Violation[] {
   )
 }
 
-export function withoutQuorum(
-  object: string,
-  {leader, members, size, peers}: RaftGroup,
-): Violation[] {
-  const quorum = Math.floor(size / 2) + 1
+function countMembers({leader, members, size, peers}: RaftGroup) {
   const online = leader ? 1 + peers.filter(({isOnline}) => isOnline).length : members.length
+  return {online, quorum: Math.floor(size / 2) + 1}
+}
+
+export function withoutQuorum(object: string, group: RaftGroup): Violation[] {
+  const {leader, size} = group
+  const {online, quorum} = countMembers(group)
   if (leader && online >= quorum) return []
   const count = `${online} of ${counted(size, 'member')} online, ${quorum} needed`
   return [{object, evidence: leader ? count : `no leader, ${count}`}]
@@ -248,9 +261,22 @@ export const laggingReplicas = ({streams}: System): Violation[] =>
 
     return lagging.map(({name, lag}) => ({
       object: formatStreamTitle(stream),
-      evidence: `${name} is ${lag}`,
+      evidence: `${name} is ${lag}${describeRisk(stream, name)}`,
     }))
   })
+
+/** Says what stops with the next failure, if `server` is down and no other can be spared. */
+function describeRisk(stream: SystemStream, server: string): string {
+  const {online, quorum} = countMembers(stream)
+  const isDown = stream.peers.some(({name, isOnline}) => name === server && !isOnline)
+  if (!isDown || online !== quorum) return ''
+
+  const consumers = [...stream.consumers.values()]
+    .filter(({cluster}) => listPeers(cluster).some(({name}) => name === server))
+    .map(({name}) => name)
+  const others = consumers.length > 0 ? ` and its consumers ${formatNames(consumers.sort())}` : ''
+  return `; one more failure stops it${others}`
+}
 
 /** Reports moves that are not stuck. Consumers are left out while they move with their stream. */
 export const movingReplicas = ({streams}: System): Violation[] =>

@@ -21,7 +21,11 @@ import {type CheckStatus, type Follower, readFollower} from './status.ts'
 const SILENT_MS = 10_000
 
 /** A member of a Raft group, as its leader sees it. */
-export type Peer = Follower & {isOnline: boolean}
+export type Peer = Follower & {
+  isOnline: boolean
+  /** The cluster has noticed that it stopped. Unlike `isOnline`, this is known without a leader. */
+  isStopped: boolean
+}
 
 /** The servers that replicate a stream or the JetStream metadata. */
 export type RaftGroup = {
@@ -53,6 +57,16 @@ export type SystemStream = RaftGroup & {
   consumerAlerts: Violation[]
 }
 
+/** What a user of one account sees in addition, while a server is down. */
+export type OwnAccount = {
+  /** Undefined if the server does not report it (before 2.10). */
+  name?: string
+  /** Streams with the names of their `consumers`, and each `consumer` of other streams. */
+  offline: {stream: string; consumer?: string; consumers: string[]}[]
+  /** Why the streams could not be listed. */
+  failure?: string
+}
+
 /** The state of all servers, which `server doctor` and `audit analyze` check. */
 export type System = {
   /** Sorted by name. */
@@ -72,6 +86,7 @@ export type System = {
   meta: Map<string, RaftGroup>
   streams: SystemStream[]
   accounts: {name: string; storage: Space; memory: Space}[]
+  own?: OwnAccount
 }
 
 /** Asks all servers a question. Returns the servers that did not answer. */
@@ -223,7 +238,7 @@ function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void 
   // Without a leader, each member lists itself as well.
   group.size = cluster_size || new Set([name, ...replicas.map((peer) => peer.name)]).size
   group.peers = replicas.map((peer) => {
-    const follower = readFollower(peer)
+    const follower = {...readFollower(peer), isStopped: peer.offline}
     if (isJoining(peer, cluster)) return {...follower, lag: 0, isOnline: true}
     return {
       ...follower,

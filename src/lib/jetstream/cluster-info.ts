@@ -222,13 +222,31 @@ export const MAX_LAG = 1000
 /** Replicas contact their leader every second. In nanoseconds. */
 const RECENTLY = 2e9
 
+/** The members that are down. Servers take minutes to call one offline that was killed. */
+export const listOfflinePeers = (cluster: ClusterInfo | null | undefined): PeerInfo[] =>
+  listPeers(cluster).filter(
+    (peer) => peer.offline || (cluster?.leader && !peer.pending && isSilent(peer)),
+  )
+
+/** `n2, n3 are down` */
+export const describeDown = (servers: string[]): string =>
+  `${servers.join(', ')} ${servers.length > 1 ? 'are' : 'is'} down`
+
+/** Whether members are down, and the others are just enough for a quorum. */
+export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boolean {
+  const size = 1 + listPeers(cluster).filter(({pending}) => !pending).length
+  const down = listOfflinePeers(cluster).filter(({pending}) => !pending).length
+  return Boolean(cluster?.leader) && down > 0 && size - down === Math.floor(size / 2) + 1
+}
+
 /** Describes replicas that are offline or behind: `has an offline replica: …`. */
 export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
   if (!cluster?.name) return []
+  const offline = listOfflinePeers(cluster)
   return listPeers(cluster).flatMap((peer) => {
-    const {name, current, offline, lag = 0, active = 0} = peer
+    const {name, current, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
-    if (offline) return [`has an offline replica: ${name}, ${seen(peer)}`]
+    if (offline.includes(peer)) return [`has an offline replica: ${name}, ${seen(peer)}`]
     if (isKeepingUp || isInTransition(peer, cluster)) return []
     if (current === false) {
       return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]

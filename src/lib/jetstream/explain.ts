@@ -1,8 +1,9 @@
 import {allInOrder} from '../base/concurrent.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import {nearest} from '../base/flag-words.ts'
 import {within} from '../base/timer.ts'
 import {counted} from '../output/human.ts'
-import {ApiError, findRefusedRequest, type JetStreamApi} from './api.ts'
+import {ApiError, findRefusedRequest, isOffline, type JetStreamApi} from './api.ts'
 import {accountInfo, listTiers} from './requirements.ts'
 import {streamInfo, streamNames} from './streams.ts'
 
@@ -49,12 +50,12 @@ export async function explain(error: unknown): Promise<void> {
     }
     case STREAM_OFFLINE: {
       add(error, stream)
-      error.hint = stillDeletable(`stream rm ${stream}`)
+      error.hint = START_SERVERS
       break
     }
     case CONSUMER_OFFLINE: {
       add(error, `${stream} > ${consumer}`)
-      error.hint = stillDeletable(`consumer rm ${stream} ${consumer}`)
+      error.hint = START_SERVERS
       break
     }
     case CONSUMER_LIMIT: {
@@ -70,8 +71,12 @@ function add(error: ApiError, detail?: string): void {
   if (detail) error.message += `: ${detail}`
 }
 
-const stillDeletable = (command: string): string =>
-  `none of its servers is up; you can still delete it: nats ${command}`
+const START_SERVERS =
+  'none of its servers is up; wait for them or start them. To see which are down: nats server doctor'
+
+/** Until the cluster has noticed that a server has failed, requests for its streams time out. */
+export const isUnreachable = (error: unknown): boolean =>
+  isOffline(error) || (error instanceof CliError && error.exitCode === ExitCode.Timeout)
 
 /** Returns undefined if the response is late or an error. */
 const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>

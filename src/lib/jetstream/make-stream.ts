@@ -120,7 +120,7 @@ export async function updateStream(
   if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
     throw new UsageError(
       `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
-      `delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
+      `keep the first sequence, or check \`nats stream state ${config.name}\` and delete them now: nats stream purge ${config.name} --seq ${config.first_seq}`,
     )
   }
 

@@ -55,7 +55,7 @@ export async function adoptKeys(
       {
         exitCode,
         hint: existsSync(file)
-          ? `store it again: nats kv import ${name} ${file}; then remove it there: nats stream purge ${stream} --subject '${prefix}>'`
+          ? `see it with \`nats stream cat ${stream} --subject '${prefix}>'\`; store it again: nats kv import ${name} ${file}; then remove it there: nats stream purge ${stream} --subject '${prefix}>'`
           : `it can be read there: nats stream cat ${stream} --subject '${prefix}>'`,
         cause: error,
       },

@@ -223,7 +223,7 @@ export async function removeChunks(
     const {message, exitCode} = error as CliError
     throw new CliError(`the chunks on ${subject} are left: ${message}`, {
       exitCode,
-      hint: `remove them: nats stream purge ${stream} --subject '${subject}'`,
+      hint: `check them with \`nats stream subjects ${stream} '${subject}'\`, then remove them: nats stream purge ${stream} --subject '${subject}'`,
       cause: error,
     })
   }

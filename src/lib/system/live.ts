@@ -1,6 +1,5 @@
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '../base/errors.ts'
-import {readInteger} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
 import {after} from '../base/timer.ts'
 import {isRefusal} from '../connection/flush.ts'
@@ -8,7 +7,8 @@ import {MIN_SILENCE_MS, SILENCE_FACTOR} from '../message/requester.ts'
 import {goDuration} from '../output/human.ts'
 import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
-import {type Answer, type Fault, isFault, readAnswer, type ServerInfo} from './answer.ts'
+import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo} from './answer.ts'
+import {Census} from './census.ts'
 import {askServer, isBeyondEnd, nextPage} from './requests.ts'
 import {
   describeFaults,
@@ -80,8 +80,7 @@ class Broadcast {
   private readonly started = performance.now()
   /** Servers that answered the PING, by id. */
   private readonly known = new Map<string, ServerInfo>()
-  /** Number of servers, as they report it or as expected. */
-  private active: number
+  private readonly census = new Census()
   /** Ids of servers with a complete response. */
   private readonly done = new Set<string>()
   /** Ids of servers with a first page. */
@@ -109,9 +108,13 @@ class Broadcast {
     this.nc = nc
     this.timeout = timeout
     this.question = question
-    this.active = question.expect ?? 0
     this.read = read
     this.inbox = createInbox(inboxPrefix(nc))
+  }
+
+  /** Number of servers, as they report it or as expected. */
+  private get active(): number {
+    return Math.max(this.question.expect ?? 0, this.census.count())
   }
 
   async run(): Promise<RequestOutcome> {
@@ -215,7 +218,7 @@ class Broadcast {
   private takePing(answer: Answer | Fault): void {
     if (isFault(answer)) return
     this.known.set(answer.server.id, answer.server)
-    this.active = Math.max(this.active, Number(readInteger(answer.data.active_servers)))
+    this.census.add(answer)
     if (this.requests.has('0')) return
     if (this.active <= MAX_CONCURRENT) this.askAll()
     else if (isSelected(answer.server, this.question.select ?? {})) this.queue.push(answer.server)
@@ -282,7 +285,7 @@ class Broadcast {
 
     const silent = this.missing(select).map(({id, name}) => ({
       server: name,
-      problem: this.begun.has(id) ? 'its answer is incomplete' : 'it did not answer',
+      problem: this.begun.has(id) ? 'its answer is incomplete' : NO_ANSWER,
     }))
     const unknown = faults.filter(
       ({server}) => ![...known.values()].some(({name}) => name === server),
@@ -294,10 +297,13 @@ class Broadcast {
       ? expect - this.done.size - silent.length - faults.length
       : 0
     const unseen = Math.max(0, isWhole ? active - known.size - unknown : wanted)
-    return {
-      faults: [...faults, ...silent, ...Array(unseen).fill({problem: 'it did not answer'})],
-      active,
-    }
+    const names = (isWhole ? this.census.listMissing() : []).filter(
+      (name) => !faults.some(({server}) => server === name),
+    )
+    const absent = Array.from({length: unseen}, (_, i) =>
+      names[i] ? {server: names[i], problem: NO_ANSWER} : {problem: NO_ANSWER},
+    )
+    return {faults: [...faults, ...silent, ...absent], active}
   }
 
   /** The error when no server responded. */

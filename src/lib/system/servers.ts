@@ -117,7 +117,8 @@ export function describeFaults(faults: Fault[]): string {
 
 function describeMissing(faults: Fault[], answered: number | undefined): string {
   const named = faults.filter(({server}) => server !== undefined)
-  if (answered === undefined || named.length === faults.length) {
+  const isSilent = ({server, problem}: Fault) => server === undefined || problem === NO_ANSWER
+  if (answered === undefined || !faults.some(isSilent)) {
     return `${counted(faults.length, 'server')} not included: ${describeFaults(faults)}`
   }
   const details = named.length > 0 ? `: ${describeFaults(named)}` : ''

@@ -1,6 +1,7 @@
 import {readFileSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import type {Index, Node} from '../../../src/argv.ts'
+import type {Impact} from '../../../src/lib/connection/impact.ts'
 
 export const ROOT = join(import.meta.dirname, '..', '..', '..')
 
@@ -31,8 +32,8 @@ export type Command = {
   /** Without the global flags. */
   flags: Record<string, Flag>
   contradictions?: Record<string, string[]>[]
-  impact: string
-  impactOfFlags?: Record<string, string>
+  impact: Impact
+  impactOfFlags?: Record<string, Impact>
 }
 
 export const readBuildFile = (name: string) => readFileSync(join(BUILD, name), 'utf8')

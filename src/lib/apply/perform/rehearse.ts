@@ -57,7 +57,7 @@ export async function rehearse(
       throw new CliError(
         `the temporary stream ${name} could not be deleted: ${describeError(error).message}`,
         {
-          hint: `delete it: nats stream rm ${name}`,
+          hint: `if \`nats stream info ${name}\` still shows it, delete it: nats stream rm ${name}`,
         },
       )
     })

@@ -163,9 +163,10 @@ const DROP_PUBLISHED =
   'their messages were published: run the command again when the cause is fixed, or drop these IDs'
 const CHECK_UNKNOWN =
   'drop these IDs with --messages if the messages were processed, otherwise run the command again later'
-const DELETE_ORIGINALS = 'their copies were published: delete them with `nats stream rmm`'
+const DELETE_ORIGINALS =
+  'their copies were published: check them with `nats stream get`, then delete them with `nats stream rmm`'
 const DROP_MISSING =
-  "delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
+  "check them with `nats dead-letters ls`, then delete dead letters without a message: nats dead-letters drop --expression 'not stored'"
 const TRY_AGAIN = 'their dead letters remain: run the command again when the cause is fixed'
 
 /** @throws CliError (9) if something is left to do */

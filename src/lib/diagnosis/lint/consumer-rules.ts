@@ -173,6 +173,7 @@ export const CONSUMER_RULES = {
           // new one.
           stream.config.retention === 'workqueue'
             ? [
+                command('consumer', 'info', [at, name]),
                 remove,
                 command(
                   'consumer',
@@ -214,7 +215,9 @@ export const CONSUMER_RULES = {
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''
       return {
         evidence: `had no activity for ${duration(silence)}${pending}`,
-        fix: [command('consumer', 'rm', [stream.config.name, consumer.name])],
+        fix: ['info', 'rm'].map((verb) =>
+          command('consumer', verb, [stream.config.name, consumer.name]),
+        ),
       }
     },
   ),

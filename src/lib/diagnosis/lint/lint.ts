@@ -19,6 +19,7 @@ import type {Text} from '../../output/sanitize.ts'
 import {collectAnswers, describeFaults, type Servers} from '../../system/servers.ts'
 import {openMonitoring} from '../rules.ts'
 import {readVariables} from '../servers.ts'
+import {mergeReplicaProblems} from './replicas.ts'
 import {
   ACCOUNT_RULES,
   type AccountRule,
@@ -28,7 +29,7 @@ import {
   SERVER_RULES,
   type StreamRule,
 } from './rules.ts'
-import type {LintViolation} from './setup.ts'
+import {command, type LintViolation} from './setup.ts'
 import {inspectStreams} from './streams.ts'
 
 const OF_ACCOUNT = {...RULES, ...ACCOUNT_RULES}
@@ -95,10 +96,12 @@ async function lintStreams(
     api,
     stream,
     checks.includes('orphans'),
-    (setup) => {
+    (setup, {cluster}) => {
       reports.push(...limitReports(setup.stream.config.name, setup.consumers))
-      for (const {check, consumer, ...problem} of findProblems(setup, rules, options)) {
+      const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
+      for (const {check, consumer, ...problem} of problems) {
         const {name} = setup.stream.config
+        problem.fix ??= [showInfo(name, consumer)]
         findings.push(
           toFinding(
             check,
@@ -111,12 +114,20 @@ async function lintStreams(
   )
 
   if (checks.includes('leader')) {
-    for (const problem of silent) findings.push(toFinding('leader', problem, options))
+    for (const problem of silent) {
+      findings.push(toFinding('leader', {...problem, fix: [['server', 'doctor']]}, options))
+    }
   }
 
   if (checks.includes('account')) {
     for (const evidence of accountWarnings((await ifPermitted(accountInfo(api))) ?? {})) {
-      findings.push(toFinding('account', {object: 'the account', evidence}, options))
+      findings.push(
+        toFinding(
+          'account',
+          {object: 'the account', evidence, fix: [['account', 'info']]},
+          options,
+        ),
+      )
     }
   }
 
@@ -126,13 +137,17 @@ async function lintStreams(
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
 
-  const texts = silent.map(({object, evidence}) => `${object} ${evidence}`)
+  const unreported = checks.includes('leader') ? [] : silent
+  const texts = unreported.map(({object, evidence}) => `${object} ${evidence}`)
   return {
     report: buildReport(findings, checks, {...seen, servers: 0}),
     missing: [...texts, ...unlisted],
     unchecked,
   }
 }
+
+const showInfo = (stream: string, consumer: string | undefined): string[] =>
+  consumer ? command('consumer', 'info', [stream, consumer]) : command('stream', 'info', [stream])
 
 /**
  * Describes the reports that no stream stores. A user who checks one stream may not list the
@@ -154,7 +169,9 @@ async function findUnrecorded(api: JetStreamApi, reports: string[], unchecked: s
 async function lintServers(servers: Servers, options: Options): Promise<Result> {
   const {answers, faults} = await collectAnswers(servers, {kind: 'VARZ'})
   const problems = openMonitoring({servers: answers.map(readVariables)})
-  const findings = problems.map((problem) => toFinding('monitoring', problem, options))
+  const findings = problems.map((problem) =>
+    toFinding('monitoring', {...problem, fix: [['server', 'info', problem.object]]}, options),
+  )
   const checks = options.checks.filter((check) => check in SERVER_RULES)
   const seen = {streams: 0, consumers: 0, servers: answers.length}
   return {
@@ -169,10 +186,10 @@ function toFinding(
   {flags}: Options,
 ) {
   const {title, why, severity} = ALL[check]
-  const command = fix
+  const line = fix
     ?.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' '))
     .join(' && ')
-  return {check, severity, ...problem, title, why, command}
+  return {check, severity, ...problem, title, why, command: line}
 }
 
 /** Sorts findings by severity, check and name. */

@@ -53,11 +53,8 @@ function withoutShared(stream: string, consumer: Consumer, other: Consumer): Lin
   if (!shared.every((subject) => others.some((one) => covers(one, subject)))) return undefined
 
   const names = [stream, consumer.name]
-  return [
-    own.length > 0
-      ? command('consumer', 'edit', names, '--filter', own.join(','))
-      : command('consumer', 'rm', names),
-  ]
+  if (own.length > 0) return [command('consumer', 'edit', names, '--filter', own.join(','))]
+  return [command('consumer', 'info', names), command('consumer', 'rm', names)]
 }
 
 /**
@@ -284,7 +281,10 @@ export const STREAM_RULES = {
       if (bucket === undefined || orphans.length === 0) return []
       const chunks = orphans.reduce((sum, orphan) => sum + orphan.chunks, 0)
       const size = orphans.reduce((sum, orphan) => sum + orphan.size, 0)
-      const fix = [command('object', 'del', [bucket], '--orphans')]
+      const fix = [
+        command('object', 'info', [bucket]),
+        command('object', 'del', [bucket], '--orphans'),
+      ]
       return [{evidence: `has ${counted(chunks, 'orphaned chunk')} (${bytes(size)})`, fix}]
     },
   ),

@@ -2,6 +2,7 @@ import {forEachConcurrently} from '../../base/concurrent.ts'
 import {CliError} from '../../base/errors.ts'
 import {JetStreamApi, readDomain} from '../../jetstream/api.ts'
 import {OBJECT, toBucketName} from '../../jetstream/bucket/kind.ts'
+import {type ClusterInfo, describeDown, listOfflinePeers} from '../../jetstream/cluster-info.ts'
 import {type ConsumerInfo, listReachableConsumers} from '../../jetstream/consumers.ts'
 import {type Listing, unreachable} from '../../jetstream/pages.ts'
 import {
@@ -30,8 +31,26 @@ type Seen = {
   unchecked: string[]
 }
 
-const silentIn = (listing: Listing<unknown>, prefix = ''): Seen['silent'] =>
-  unreachable(listing).map(([name, evidence]) => ({object: prefix + name, evidence}))
+/**
+ * Separates what did not answer. Once servers know that something is offline, they list it too, but
+ * with an empty state that rules must not judge.
+ */
+function separateSilent<T extends {cluster?: ClusterInfo | null}>(
+  listing: Listing<T>,
+  getName: (item: T) => string,
+  prefix = '',
+) {
+  const reasons = new Map(unreachable(listing))
+  const byName = new Map(listing.items.map((item) => [getName(item), item]))
+  const silent = [...reasons].map(([name, reason]) => {
+    const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
+    const object = prefix + name
+    if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
+    if (name in listing.offline) return {object, evidence: reason}
+    return {object, evidence: `${reason}; only the system account can see which server is down`}
+  })
+  return {silent, items: listing.items.filter((item) => !reasons.has(getName(item)))}
+}
 
 /**
  * Passes each stream to `look`, except internal ones.
@@ -42,18 +61,19 @@ export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
   readsChunks: boolean,
-  look: (setup: LintSetup) => void,
+  look: (setup: LintSetup, info: StreamInfo) => void,
 ): Promise<Seen> {
   const listing: Listing<StreamInfo> =
     name === undefined
       ? await listReachableStreams(api)
       : {items: [await streamInfo(api, name)], missing: [], offline: {}}
-  const streams = listing.items.filter(({config}) => !config.name.startsWith('$'))
+  const {items, silent} = separateSilent(listing, ({config}) => config.name)
+  const streams = items.filter(({config}) => !config.name.startsWith('$'))
 
   const seen: Seen = {
     streams: streams.length,
     consumers: 0,
-    silent: silentIn(listing),
+    silent,
     unlisted: [],
     unchecked: [],
   }
@@ -65,7 +85,7 @@ export async function inspectStreams(
     seen.consumers += consumers.length
     const twins = await findTwins(api, info, domain)
     const orphans = readsChunks ? await abandonedChunks(api, info, seen.unchecked) : []
-    look(createLintSetup(info, consumers, {twins, orphans, domain}))
+    look(createLintSetup(info, consumers, {twins, orphans, domain}), info)
   })
   return seen
 }
@@ -77,8 +97,9 @@ async function fetchConsumers(
 ): Promise<ConsumerInfo[]> {
   try {
     const listing = await listReachableConsumers(api, stream)
-    seen.silent.push(...silentIn(listing, `${stream} > `))
-    return listing.items.filter(({config}) => !config.sourcing)
+    const {items, silent} = separateSilent(listing, ({name}) => name, `${stream} > `)
+    seen.silent.push(...silent)
+    return items.filter(({config}) => !config.sourcing)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     seen.unlisted.push(`cannot list the consumers of ${stream}: ${error.message}`)

@@ -113,7 +113,7 @@ function chooseHint({server, running, streams}: Evacuation): string {
     return `do not remove ${server} yet: add a suitable server or change the placement of these streams, and run this again`
   }
   if (!running) {
-    return `start ${server} and run this again; if it is lost, use nats server cluster peer-remove`
+    return `start ${server} and run this again; see \`nats server doctor\`, and if it is lost, use nats server cluster peer-remove`
   }
   return 'start or add servers, or lower the replicas of these streams with nats stream edit --replicas'
 }

@@ -137,5 +137,5 @@ export async function checkAbsent(api: JetStreamApi, name: string): Promise<void
 export const alreadyExists = (name: string): CliError =>
   new CliError(`Stream "${name}" already exists`, {
     exitCode: ExitCode.Conflict,
-    hint: `nothing was restored; delete the stream first: nats stream rm ${name}`,
+    hint: `nothing was restored; see what it holds with \`nats stream info ${name}\`. To replace it, delete the stream first: nats stream rm ${name}`,
   })

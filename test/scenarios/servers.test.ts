@@ -1,0 +1,135 @@
+import {expect} from 'vitest'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {findFirstCommand, leadsWithDeletion} from '../support/program/advice.ts'
+import {nats} from '../support/run/cli.ts'
+import {Viewer} from '../support/run/screen.ts'
+import {type Setup, SILENT, testScenarios} from './harness.ts'
+
+const SCREEN = {cols: 120, rows: 24}
+
+/** ORDERS is on all servers, BILLS only on N3. */
+async function createStreams({client, app}: Setup): Promise<void> {
+  await client.createStream('ORDERS', {num_replicas: 3})
+  await client.createStream('BILLS', {placement: {tags: ['az:N3']}})
+  await app.each([
+    'consumer add ORDERS NEW --pull --defaults',
+    'consumer add BILLS PAY --pull --defaults',
+  ])
+}
+
+/** Saves the contexts `dev` and `dev-sys`. */
+async function saveContexts({servers}: Setup) {
+  const options = {env: {XDG_CONFIG_HOME: temporaryFolder()}}
+  const server = `--server ${servers[0]!.url} --password p`
+  await nats(`context add dev ${server} --user app`, options)
+  await nats(`context add dev-sys ${server} --user sys`, options)
+  return options
+}
+
+async function expectSafeActions(run: Promise<{stdout: string}>): Promise<string[]> {
+  const {findings} = JSON.parse((await run).stdout) as {
+    findings: {object: string; command: string}[]
+  }
+  const unsafe = findings.filter(
+    ({command}) => !findFirstCommand(command) || leadsWithDeletion(command),
+  )
+  expect(unsafe).toEqual([])
+  return findings.map(({object}) => object)
+}
+
+async function verifyWithBothContexts(setup: Setup): Promise<void> {
+  const options = await saveContexts(setup)
+  const offline = /BILLS in account APP: is offline while N3 is down, with its consumers PAY/
+
+  const own = await nats('server doctor --context dev --timeout 2s', options)
+  expect(own.stdout).toMatch(offline)
+  expect(own.stdout).toContain('accounts other than APP: the system account cannot see')
+  expect(own.stdout).toContain('→ nats server list --context dev-sys\n')
+  expect(own.code).toBe(2)
+
+  const system = await nats('server doctor --context dev-sys --timeout 2s', options)
+  expect(system.stdout).toMatch(offline)
+  expect(system.stdout).toContain('→ nats lint --check leader --context dev\n')
+
+  const given = await nats('server doctor --context dev --user app --password p', options)
+  expect(given.stderr).toContain('this command needs a system account user')
+
+  const viewer = new Viewer(
+    nats.inTerminal('browse --context dev', {...SCREEN, ...options}),
+    SCREEN,
+  )
+  await viewer.sees(/!! N3 is down/)
+  viewer.press('5')
+  await viewer.sees(/!! N3 is down[\s\S]*N3 +down/)
+}
+
+const AT_RISK =
+  /ORDERS in account APP: N3 is offline.*one more failure stops it and its consumers NEW/
+const UNSEEN = /all accounts: the system account cannot see what is only on N3/
+const SHARED_REPORTS = {
+  unhealthy: [/ORDERS .* NEW .*has an offline replica: N3/, /BILLS cannot be reached/],
+  browse: [/!! N3 is down; offline: BILLS; one failure away: ORDERS/],
+}
+const REPLICA =
+  /ORDERS: has an offline replica: N3.*one more failure stops it; also affected: its consumers NEW/
+
+testScenarios([
+  {
+    name: 'a server is stopped',
+    async begin(setup) {
+      await createStreams(setup)
+      await setup.servers[2]!.stop()
+    },
+    reports: {
+      ...SHARED_REPORTS,
+      doctor: [/CRITICAL Servers that do not answer\n.*\n {2}N3: /, AT_RISK, UNSEEN],
+      lint: [/BILLS: is offline while N3 is down\n {2}→ nats server doctor/, REPLICA],
+    },
+    async verify(setup) {
+      await expectSafeActions(setup.nats('server doctor --json --timeout 2s'))
+      const lint = setup.app('lint --json --skip limits --skip max-deliver')
+      expect(await expectSafeActions(lint)).toEqual(['BILLS', 'ORDERS'])
+      expect((await lint).stderr).toBe('')
+
+      const {stderr} = await setup.app('stream info BILLS')
+      expect(stderr).toMatch(/stream is offline.*\n.*wait for them or start them/)
+      await verifyWithBothContexts(setup)
+    },
+    end: ({servers}) => servers[2]!.restart(),
+  },
+  {
+    name: 'a server is killed',
+    async begin(setup) {
+      await createStreams(setup)
+      await setup.servers[2]!.kill()
+    },
+    reports: {
+      ...SHARED_REPORTS,
+      doctor: [/N3: it did not answer/, AT_RISK, UNSEEN],
+      lint: [/BILLS: cannot be reached.*only the system account can see which server/, REPLICA],
+    },
+    async verify({nats}) {
+      await nats.fails('server list --timeout 2s', 9, '2 of 3 servers answered: N3: it did not')
+    },
+    end: ({servers}) => servers[2]!.restart(),
+  },
+  {
+    name: 'a server was killed twice, and is back',
+    async begin(setup) {
+      await createStreams(setup)
+      for (let i = 0; i < 2; i++) {
+        await setup.servers[2]!.kill()
+        await setup.servers[2]!.restart()
+        await expect.poll(() => setup.nats('server list 3 --timeout 2s')).toMatchObject({code: 0})
+      }
+    },
+    reports: SILENT,
+    async verify({nats, servers}) {
+      expect(await nats('server list')).toMatchObject({stderr: '', code: 0})
+
+      // The old ids of N3 do not hide another failure.
+      await servers[1]!.kill()
+      await nats.fails('server list --timeout 2s', 9, '2 of 3 servers answered: N2: it did not')
+    },
+  },
+])
