@@ -18,7 +18,11 @@ const ASKED: {[file: string]: string} = {
   'lib/apply/plan/prune.ts': '--prune was given',
   'lib/connection/context/context.ts': 'no command can show a context that cannot be read',
   'commands/server/cluster/rescue.ts': 'a rescue only serves to remove servers',
+  'lib/bench/old-form.ts': 'it translates a command line that consumes',
+  'lib/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }
+/** The descriptions of temporary streams name the command that made them. */
+const DESCRIPTION = /^(Messages that nats|temporary: )/
 
 const deleting = commands
   .filter(({impact}) => impact === 'deletes')
@@ -27,7 +31,7 @@ const deleting = commands
 function listMessages(file: string): string[] {
   const code = readFileSync(join(ROOT, 'src', file), 'utf8')
   const strings = code.replace(COMMENTS, '').replace(HELP, '').match(STRINGS) ?? []
-  return strings.map((text) => text.slice(1, -1))
+  return strings.map((text) => text.slice(1, -1)).filter((text) => !DESCRIPTION.test(text))
 }
 
 test.each([

@@ -128,7 +128,7 @@ async function found(): Promise<Map<string, string | undefined>> {
 test('checks the servers in a system account', async () => {
   const {stdout, code} = await system.nats('lint --fail-on warning')
   expect(stdout).toMatch(
-    /^WARNING Monitoring pages .*\n .*\n {2}N1: serves them on 0\.0\.0\.0:-?\d+\n\n.* in 3 servers, 1 check\n$/,
+    /^WARNING Monitoring pages .*\n .*\n {2}N1: serves them on 0\.0\.0\.0:-?\d+\n {2}→ nats server info N1\n\n.* in 3 servers, 1 check\n$/,
   )
   expect(code).toBe(10)
   await system.nats.fails('lint --check limits', 7, 'JetStream not enabled for account')

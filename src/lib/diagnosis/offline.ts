@@ -102,7 +102,7 @@ export function offlineStreams(system: System): Violation[] {
   }))
 
   const isListed = own !== undefined && own.failure === undefined
-  const reason = own?.failure ? ` (the user of your account could not: ${own.failure})` : ''
+  const reason = own?.failure ? ` (yours failed: ${own.failure})` : ''
   const unseen: Violation = {
     object: isListed ? `accounts other than ${own.name ?? 'yours'}` : 'all accounts',
     evidence: `the system account cannot see what is only on ${servers}; a user of each account can list it${reason}`,

@@ -94,7 +94,7 @@ function readEntry(
 ): Recorded {
   if (subject === undefined) {
     throw new CliError('an entry of a bucket has no subject', {
-      hint: 'give a subject, or store entries in a bucket with: nats kv import',
+      hint: 'give a subject, or see how to store entries in a bucket: nats kv import --help',
     })
   }
 

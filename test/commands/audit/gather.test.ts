@@ -419,13 +419,13 @@ test('commands report a server that is missing in the archive', async () => {
   await others.fails(
     ['server', 'list', '--archive', path],
     9,
-    '1 server not included: 1 unknown server did not respond',
+    '1 server not included: N3: it did not answer',
   )
 
   const {stdout, code} = await others(['audit', 'analyze', path])
   expect(code).toBe(10)
   expect(stdout).toContain(
-    '[FAIL] [SERVER_001] All known nodes are healthy\n - a server: it did not answer\n',
+    '[FAIL] [SERVER_001] All known nodes are healthy\n - N3: it did not answer\n',
   )
   expect(stdout).toMatch(/\[FAIL\] \[META_001\] .*\n - N3\b.*\n\n/)
 })

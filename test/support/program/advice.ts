@@ -24,6 +24,7 @@ export function leadsWithDeletion(text: string): boolean {
   if (!first) return false
 
   const {command, flags} = first
+  if (flags.help) return false
   if (command.id.endsWith(':edit') && !flags.force) return false
   return resolveImpact(command, flags) === 'deletes'
 }
