@@ -59,7 +59,10 @@ async function findOffline(api: JetStreamApi, reported: System['streams']) {
     const listing = await ifFound(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
     const names = listing?.items ?? []
     const known = byName.get(stream)
-    if (!known) return void unreported.push({stream, consumers: names})
+    if (!known) {
+      unreported.push({stream, consumers: names})
+      return
+    }
 
     for (const consumer of names) {
       if (!known.consumers.has(consumer)) unreported.push({stream, consumer, consumers: []})
