@@ -419,7 +419,7 @@ test('commands report a server that is missing in the archive', async () => {
   await others.fails(
     ['server', 'list', '--archive', path],
     9,
-    '1 server not included: N3: it did not answer',
+    '2 of 3 servers answered: N3: it did not answer',
   )
 
   const {stdout, code} = await others(['audit', 'analyze', path])
