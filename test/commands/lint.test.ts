@@ -2,6 +2,7 @@ import {beforeAll, expect, test} from 'vitest'
 import type {LintReport} from '../../src/lib/diagnosis/lint/lint.ts'
 import {RULES} from '../../src/lib/diagnosis/lint/rules.ts'
 import {STATE_RULES} from '../../src/lib/diagnosis/lint/state-rules.ts'
+import {leadsWithDeletion} from '../support/program/advice.ts'
 import {type Client, connectTo} from '../support/servers/client.ts'
 import {startLeafNode} from '../support/servers/server.ts'
 import {type System, startSystem} from '../support/servers/system.ts'
@@ -127,7 +128,7 @@ async function found(): Promise<Map<string, string | undefined>> {
 test('checks the servers in a system account', async () => {
   const {stdout, code} = await system.nats('lint --fail-on warning')
   expect(stdout).toMatch(
-    /^WARNING Monitoring pages .*\n .*\n {2}N1: serves them on 0\.0\.0\.0:-?\d+\n\n.* in 3 servers, 1 check\n$/,
+    /^WARNING Monitoring pages .*\n .*\n {2}N1: serves them on 0\.0\.0\.0:-?\d+\n {2}→ nats server info N1\n\n.* in 3 servers, 1 check\n$/,
   )
   expect(code).toBe(10)
   await system.nats.fails('lint --check limits', 7, 'JetStream not enabled for account')
@@ -150,6 +151,7 @@ test('finds each problem, and its commands fix it', async () => {
   )
 
   for (const command of commands.values()) {
+    expect(leadsWithDeletion(command ?? ''), command).toBe(false)
     const running = system.app.shellInTerminal(command!)
     await Promise.race([running.waitFor('stdout', /Really/).catch(() => {}), running.done])
     if (!running.hasEnded) running.write('y\r')

@@ -2,12 +2,12 @@ import {quoteForShell} from '../base/text.ts'
 import type {Fault} from '../system/answer.ts'
 import {parseAddresses, showAddress} from '../system/monitoring/addresses.ts'
 import type {Servers} from '../system/servers.ts'
-import {type Diagnosis, readWholeSystem} from './doctor.ts'
+import type {Diagnosis} from './doctor.ts'
 import type {StreamRule} from './lint/rules.ts'
 import {formatStreamTitle, type RaftGroup, type System, type SystemStream} from './system.ts'
 
 /** Rules that are only right about a stream if all its consumers are known. */
-const NEED_ALL_CONSUMERS: StreamRule[] = ['interest', 'work-queue']
+const NEED_ALL_CONSUMERS: StreamRule[] = ['interest', 'work-queue', 'stuck-messages']
 
 /**
  * Reads a system through monitoring ports, which may be those of only some of its servers. What
@@ -15,14 +15,15 @@ const NEED_ALL_CONSUMERS: StreamRule[] = ['interest', 'work-queue']
  */
 export async function readMonitoredSystem(
   servers: Servers,
+  read: (servers: Servers) => Promise<System>,
 ): Promise<{system: System; unchecked: string[]}> {
   const faults: Fault[] = []
   const others = new Set<string>()
 
   // The faults are added later: a failed address does not show that any member is offline.
-  const system = await readWholeSystem({
-    async ask(question, read) {
-      const outcome = await servers.ask(question, read)
+  const system = await read({
+    async ask(question, onAnswer) {
+      const outcome = await servers.ask(question, onAnswer)
       faults.push(...outcome.faults)
       if (question.kind === 'VARZ') for (const name of outcome.unchecked ?? []) others.add(name)
       return {...outcome, faults: []}
@@ -55,7 +56,7 @@ export async function readMonitoredSystem(
 }
 
 /**
- * Adds what was not checked, and the addresses that suggested commands need.
+ * Adds what was not checked, which is at least a warning, and the addresses that suggested commands need.
  *
  * @param monitor the values of --monitor
  */
@@ -72,6 +73,7 @@ export function completeDiagnosis(
 
   return {
     ...diagnosis,
+    status: diagnosis.status === 'ok' && unchecked.length > 0 ? 'warning' : diagnosis.status,
     findings: diagnosis.findings.map(addFlag),
     notes: diagnosis.notes.map(addFlag),
     ...(unchecked.length > 0 && {not_checked: unchecked}),
