@@ -1,7 +1,10 @@
 import {NatsCommand} from '../lib/command.ts'
 import {Args, examples} from '../lib/flags/flags.ts'
 import type {Acknowledger} from '../lib/jetstream/consume/acknowledger.ts'
+import {OutputClosed} from '../lib/output/stdout.ts'
 import {OutputStream} from '../lib/output/stream.ts'
+import {COMMAND_HELP, readCommand} from '../lib/subscribe/command-flags.ts'
+import {checkExpected} from '../lib/subscribe/expect.ts'
 import {
   checkRequest,
   contradictions,
@@ -32,7 +35,11 @@ export default class Subscribe extends NatsCommand<MessageLine> {
   static override description =
     `With --stream or a starting point (--all, --last, --since, …) it reads a stream: the given one, or the one that stores the subjects. Messages arrive in order and without duplicates, even if a server restarts, followed by new ones.
 
---backup stores the messages for \`nats stream cat\` and \`nats backup restore stream\`. Messages of a stream keep their sequences and times; others are numbered from 1, in a stream named CAPTURE.`
+--backup stores the messages for \`nats stream cat\` and \`nats backup restore stream\`. Messages of a stream keep their sequences and times; others are numbered from 1, in a stream named CAPTURE.
+
+--expect fails if no message arrives for --wait, by default for --timeout. --trigger gets the server and context of this command in its environment, and its output goes to stderr. --wait begins when it has ended; if it fails, so does this command.
+
+${COMMAND_HELP}`
   static override aliases = ['sub']
   static override examples = examples(
     '"orders.>"',
@@ -41,6 +48,8 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     '"orders.>" --since 1h --terminate-at-end',
     '--stream ORDERS --terminate-at-end --backup capture',
     '--stream ORDERS --durable DISPATCH --ack --count 10',
+    'orders.new --expect 1 --wait 5s --trigger "nats pub orders.new hello"',
+    '--stream ORDERS --durable DISPATCH --command ./dispatch.sh',
   )
   static override args = {
     subjects: Args.string({
@@ -62,7 +71,8 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     checkRequest(subjects, flags)
 
     const {timeout} = this.globals
-    if (timeout && flags.wait === undefined && !flags['terminate-at-end']) {
+    const hasEnd = flags.wait !== undefined || flags.expect || flags['terminate-at-end']
+    if (timeout && !hasEnd) {
       this.notice(
         `--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`,
       )
@@ -77,56 +87,86 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     const {filter} = printing
     const isWanted: Filter | undefined =
       filter && ((frame, delivered) => filter.matches(toMessage(frame), delivered))
+    const limits = {...(await this.planLimits(flags)), isWanted}
+    const {trigger} = limits
+
+    const stop = trigger ? AbortSignal.any([interrupt, trigger.failed]) : interrupt
     const backup = await this.openBackup(subjects, flags, acknowledger)
-    const {sink, result} = backup
-      ? {sink: backup, result: () => backup.result}
+    const worker = await this.openWorker(flags, stop)
+    const own = backup ?? worker
+    const {sink, result} = own
+      ? {sink: own, result: () => backup?.result}
       : await openSink(flags, printing, output, this.warn, acknowledger)
 
     const reading = readsStream(flags)
-      ? this.read(subjects, flags, sink, isWanted)
-      : this.receive(subjects, flags, sink, isWanted)
+      ? this.read(subjects, flags, sink, limits, stop)
+      : this.receive(subjects, flags, sink, limits, stop)
     const work = Promise.race([reading.finally(() => filter?.finish()), output.failed])
     const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
     try {
       await (acknowledger?.finish(work, {timeout: settleTime, warn: this.warn}) ?? work)
+      await trigger?.finish()
+    } catch (error) {
+      // These failures must not pass as success because the reader of stdout has exited.
+      if (error instanceof OutputClosed || stop.aborted) await trigger?.finish()
+      if (error instanceof OutputClosed) checkExpected(flags, limits, interrupt)
+      throw error
     } finally {
       backup?.stop()
+      await Promise.all([worker?.stop(), trigger?.stop()])
     }
 
+    checkExpected(flags, limits, interrupt, result?.())
     return result?.()
+  }
+
+  private async planLimits(flags: SubscribeFlags): Promise<LimitOptions> {
+    const {expect, count = expect ?? 0, 'ignore-subject': ignore = []} = flags
+    const limits: LimitOptions = {ignore, count, wait: flags.wait}
+
+    if (expect) {
+      limits.tally = {received: 0}
+      if (!flags['terminate-at-end']) limits.wait ??= (await this.settings()).timeout.value
+    }
+
+    if (flags.trigger !== undefined) {
+      const {Trigger} = await import('../lib/subscribe/trigger.ts')
+      limits.trigger = new Trigger(flags.trigger, await this.exportSettings(), this.interrupt)
+    }
+
+    return limits
   }
 
   private async receive(
     given: string[],
     flags: SubscribeFlags,
     sink: MessageSink,
-    isWanted?: Filter,
+    limits: LimitOptions,
+    stop: AbortSignal,
   ): Promise<void> {
     const nc = await this.connect()
     const prefix = inboxPrefix(nc)
     const plan: ReceptionOptions = {
       subjects: given.length > 0 ? given : [await newInbox(prefix)],
       queue: flags.queue,
-      ignore: flags['ignore-subject'] ?? [],
-      count: flags.count ?? 0,
-      wait: flags.wait,
-      isWanted,
+      ...limits,
       replies: flags['match-replies'] ? `${prefix}.>` : undefined,
     }
 
     const ready = () => flags.raw || writesFiles(flags) || this.describe(plan, flags)
-    await new Reception(plan, sink, {ready, warn: this.warn}).run(nc, this.interrupt)
+    await new Reception(plan, sink, {ready, warn: this.warn}).run(nc, stop)
   }
 
   private async read(
     subjects: string[],
     flags: SubscribeFlags,
     sink: MessageSink,
-    isWanted?: Filter,
+    limits: LimitOptions,
+    stop: AbortSignal,
   ): Promise<void> {
     const {readStream} = await import('../lib/subscribe/stream/read.ts')
     const log = {notice: writesFiles(flags) ? () => {} : this.notice, warn: this.warn}
-    await readStream(await this.jetstream(), subjects, flags, sink, this.interrupt, log, isWanted)
+    await readStream(await this.jetstream(), subjects, flags, sink, stop, log, limits)
   }
 
   private async openBackup(subjects: string[], flags: SubscribeFlags, acknowledger?: Acknowledger) {
@@ -138,7 +178,15 @@ export default class Subscribe extends NatsCommand<MessageLine> {
     return new BackupSink({folder: flags.backup, subjects, acknowledger, notice, warn})
   }
 
-  private async openAcknowledger({count}: SubscribeFlags) {
+  private async openWorker(flags: SubscribeFlags, interrupt: AbortSignal) {
+    const command = readCommand(flags)
+    if (!command) return undefined
+
+    const {Worker} = await import('../lib/subscribe/worker.ts')
+    return new Worker({...command, env: await this.exportSettings(), interrupt, warn: this.warn})
+  }
+
+  private async openAcknowledger({expect, count = expect}: SubscribeFlags) {
     const {Acknowledger} = await import('../lib/jetstream/consume/acknowledger.ts')
     return new Acknowledger(await this.connect(), {kind: '+ACK', counted: Boolean(count)})
   }

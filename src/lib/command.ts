@@ -8,6 +8,7 @@ import {Codecs} from './codecs/codecs.ts'
 import {type ConnectionPool, Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/impact.ts'
 import type {Settings} from './connection/settings.ts'
+import type {Variables} from './connection/variables.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {acceptWords, assignWords} from './flags/repeated-argument.ts'
@@ -214,6 +215,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Connection settings from flags, variables, the context and defaults. */
   protected settings(): Promise<Settings> {
     return this.connections.settings()
+  }
+
+  /** The variables with which a program that this command runs connects in the same way. */
+  protected async exportSettings(): Promise<Variables> {
+    const {exportSettings} = await import('./connection/variables.ts')
+    return exportSettings(await this.settings(), this.connections.context)
   }
 
   /** The connection: opened on first use, drained at the end of the command. */

@@ -6,17 +6,26 @@ import type {Acknowledgement} from '../../lib/jetstream/consume/acknowledger.ts'
 import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 import {OutputStream} from '../../lib/output/stream.ts'
+import {
+  COMMAND_CONTRADICTIONS,
+  COMMAND_HELP,
+  commandFlags,
+  readCommand,
+} from '../../lib/subscribe/command-flags.ts'
 import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
 
 export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
   static override summary = 'Fetch messages from a pull consumer'
   static override description =
-    'Waits for messages for up to --timeout. Messages are acknowledged after they were printed.'
+    `Waits for messages for up to --timeout. Messages are acknowledged after they were printed.
+
+${COMMAND_HELP}`
   static override examples = examples(
     'ORDERS DISPATCH',
     'ORDERS DISPATCH --count 5 --raw --timeout 1s',
     'ORDERS DISPATCH --no-ack --json | jq -r .data',
+    'ORDERS DISPATCH --count 10 --command ./dispatch.sh',
   )
   static override args = {
     stream: Args.string({required: true, description: 'Stream of the consumer'}),
@@ -31,15 +40,18 @@ export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
     ...printFlags,
     wait: duration({summary: 'Wait a random time up to this before each acknowledgement'}),
     count: count({default: 1, summary: 'Number of messages to fetch'}),
+    ...commandFlags,
   }
   static override contradictions = [
     {ack: ['nak', 'term'], 'no-ack': ['nak', 'term'], nak: ['term']},
     PRINT_CONTRADICTIONS,
+    {command: [...COMMAND_CONTRADICTIONS, 'nak', 'term', 'wait']},
   ]
 
   async run() {
     const {args, flags} = await this.parse(ConsumerNext)
     const kind = chooseAcknowledgement(flags)
+    const command = readCommand(flags)
     const printing = await this.codecs.printing(flags, 'delivered')
     const api = await this.jetstream()
     const options = {all: flags.all}
@@ -54,6 +66,13 @@ export default class ConsumerNext extends NatsCommand<DeliveredRecord> {
       throw new CliError(`${stream} > ${consumer} is a push consumer`, {
         hint: `see what it pushes: nats consumer sub ${stream} ${consumer}`,
       })
+    }
+
+    if (command) {
+      const {processMessages} = await import('../../lib/subscribe/worker.ts')
+      const {interrupt, warn} = this
+      const env = await this.exportSettings()
+      return processMessages(api, info, {...command, env, interrupt, warn, count: flags.count})
     }
 
     const needsNoAck = info.config.ack_policy === 'none'

@@ -5,12 +5,18 @@ import {isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {goDuration} from '../../lib/output/human.ts'
 import {OutputStream} from '../../lib/output/stream.ts'
+import {
+  COMMAND_CONTRADICTIONS,
+  COMMAND_HELP,
+  commandFlags,
+  readCommand,
+} from '../../lib/subscribe/command-flags.ts'
 import {type DeliveredRecord, printMessages} from '../../lib/subscribe/delivered.ts'
 
 export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
   static override summary = 'Print messages of a push consumer, or one of a pull consumer'
-
+  static override description = COMMAND_HELP
   static override hidden = true
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --raw --no-ack')
   static override args = consumerArgs
@@ -24,15 +30,26 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
       helpValue: 'GROUP',
       summary: "Queue group to join instead of the consumer's own",
     }),
+    ...commandFlags,
   }
 
-  static override contradictions = [PRINT_CONTRADICTIONS]
+  static override contradictions = [PRINT_CONTRADICTIONS, {command: COMMAND_CONTRADICTIONS}]
 
   async run() {
     const {args, flags} = await this.parse(ConsumerSub)
+    const command = readCommand(flags)
     const printing = await this.codecs.printing(flags, 'delivered')
     const api = await this.jetstream()
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
+
+    if (command) {
+      const {processMessages} = await import('../../lib/subscribe/worker.ts')
+      const {interrupt, warn} = this
+      const env = await this.exportSettings()
+      const group = flags['deliver-group']
+      return processMessages(api, info, {...command, env, interrupt, warn, count: 1, group})
+    }
+
     const {ack_policy: policy, ack_wait: wait = 0, deliver_subject: subject} = info.config
 
     // With the ack policy flow_control, flow control acknowledges the messages.

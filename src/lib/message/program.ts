@@ -1,4 +1,5 @@
 import {CliError, UsageError} from '../base/errors.ts'
+import type {Variables} from '../connection/variables.ts'
 import {isWindows} from '../os/platform.ts'
 import type {Message} from './headers.ts'
 
@@ -59,7 +60,7 @@ type ProgramResult = {
 export async function runProgram(
   [file, ...args]: string[],
   input: Uint8Array,
-  options: {env?: Record<string, string>; signal?: AbortSignal} = {},
+  options: {env?: Variables; signal?: AbortSignal} = {},
 ): Promise<ProgramResult> {
   const {default: spawn} = await import('cross-spawn')
   return new Promise((resolve) => {
@@ -86,9 +87,28 @@ export async function runProgram(
   })
 }
 
-function describeFailure(code: number | null, signal: NodeJS.Signals | null): string | undefined {
+export function describeFailure(
+  code: number | null,
+  signal: NodeJS.Signals | null,
+): string | undefined {
   if (code === 0) return undefined
   return signal ? `killed by ${signal}` : `exit status ${code}`
+}
+
+/** Linux limits each variable to 128 KiB (MAX_ARG_STRLEN), including its name. */
+const MAX_VARIABLE_SIZE = 128 * 1024 - 64
+
+/** Returns undefined for a text that would prevent the start of a program. */
+export const fitVariable = (text: string): string | undefined =>
+  Buffer.byteLength(text) <= MAX_VARIABLE_SIZE && !text.includes('\0') ? text : undefined
+
+/** The subject, and the body if a variable can contain it. stdin always has the body. */
+export function toVariables({subject, data}: Message): Variables {
+  const isSmall = data.length <= MAX_VARIABLE_SIZE
+  return {
+    NATS_REQUEST_SUBJECT: fitVariable(subject),
+    NATS_REQUEST_BODY: isSmall ? fitVariable(Buffer.from(data).toString()) : undefined,
+  }
 }
 
 const SUBJECT = /\{\{\s*Subject\s*\}\}/g

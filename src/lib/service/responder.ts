@@ -11,7 +11,7 @@ import {
   parseHeaders,
 } from '../message/headers.ts'
 import {createHeaderBlock} from '../message/outgoing.ts'
-import {runProgram, splitCommand} from '../message/program.ts'
+import {runProgram, splitCommand, toVariables} from '../message/program.ts'
 import {compileBodyTemplate, compileHeaders, compileTemplate} from '../message/templates.ts'
 import {encodedHeaders} from '../wire/internals.ts'
 import {serviceError} from './service.ts'
@@ -171,9 +171,6 @@ export type Answerer = (
 /** Maximum number of commands that run at the same time. */
 export const MAX_COMMANDS = 16
 
-/** Linux limits each variable to 128 KiB (MAX_ARG_STRLEN), including its name. */
-const MAX_VARIABLE_SIZE = 128 * 1024 - 64
-
 /**
  * Compiles the templates for replies.
  *
@@ -257,7 +254,7 @@ function compileCommand(command: string, own: ReturnType<typeof compileHeaders>)
     const values = {count, request}
     const argv = [program, ...args.map((arg) => arg.render(values))]
     const {stdout, failure} = await runProgram(argv, request.data, {
-      env: environment(request),
+      env: toVariables(request),
       signal,
     })
     const headers = own.render(values)
@@ -271,13 +268,4 @@ function compileCommand(command: string, own: ReturnType<typeof compileHeaders>)
       problem: `${program}: ${failure}`,
     }
   }
-}
-
-/** The subject, and the body if a variable can contain it. stdin always has the body. */
-function environment({subject, data}: Message): Record<string, string> {
-  const env: Record<string, string> = {NATS_REQUEST_SUBJECT: subject}
-  if (data.length <= MAX_VARIABLE_SIZE && !data.includes(0)) {
-    env.NATS_REQUEST_BODY = Buffer.from(data).toString()
-  }
-  return env
 }

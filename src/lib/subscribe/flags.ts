@@ -14,6 +14,7 @@ import {atMostOne, type Contradictions} from '../flags/usage.ts'
 import {splitCommand} from '../message/program.ts'
 import {checkQueue, checkSubject} from '../message/subject.ts'
 import {isOutputTerminal} from '../output/terminal.ts'
+import {COMMAND_CONTRADICTIONS, commandFlags, readCommand} from './command-flags.ts'
 
 /** Flags that say where in a stream to begin. */
 const starts = {
@@ -33,6 +34,8 @@ const flags = {
   }),
   count: count({summary: 'Stop after this number of messages'}),
   wait: duration({summary: 'Stop if no message arrives for this long'}),
+  expect: count({summary: 'Stop after this number of messages, and exit with 6 if fewer arrive'}),
+  trigger: text('COMMAND', 'Run this shell command once the server has the subscription'),
   'ignore-subject': Flags.string({
     char: 'I',
     helpValue: 'SUBJECT',
@@ -88,6 +91,7 @@ const flags = {
     allowNo: true,
     summary: 'Acknowledge the messages of a consumer (the default with --durable)',
   }),
+  ...commandFlags,
 }
 
 export const subscribeFlags = withFallbacks(flags, {'report-top': '10'})
@@ -122,14 +126,14 @@ export function printedKind(flags: SubscribeFlags) {
  */
 export const hidesBodies = (flags: SubscribeFlags): boolean =>
   isSummary(flags) ||
-  isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate'])
+  isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate', 'command'])
 
 /**
- * Whether messages may have to be acknowledged, which is the default for those of a durable
- * consumer.
+ * Whether messages may have to be acknowledged once they are written, which is the default for
+ * those of a durable consumer.
  */
 export const mayAcknowledge = (flags: SubscribeFlags): boolean =>
-  flags.ack ?? (flags.durable !== undefined && !isSummary(flags))
+  flags.command === undefined && (flags.ack ?? (flags.durable !== undefined && !isSummary(flags)))
 
 const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
   // --json prints one object per message, or one for a report.
@@ -166,7 +170,20 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
   // Stored messages have no reply subject and are not shared with a queue group.
   queue: STREAM,
   inbox: STREAM,
+  // The end is set before the trigger runs.
+  'terminate-at-end': ['trigger'],
   new: ['terminate-at-end'],
+  command: [
+    ...COMMAND_CONTRADICTIONS,
+    'translate',
+    'dump',
+    'backup',
+    'headers-only',
+    'subjects-only',
+    'timestamp',
+    'delta-time',
+    ...SUMMARIES,
+  ],
   // Ignored messages would never be acknowledged.
   durable: ['ignore-subject', 'expression'],
   // A message that is only counted must not be acknowledged.
@@ -194,6 +211,8 @@ export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
 
   if (flags.queue !== undefined) checkQueue(flags.queue)
   if (flags.translate !== undefined) splitCommand(flags.translate, '--translate')
+  readCommand(flags)
+  checkExpect(flags)
   checkStream(subjects, flags)
   const [first] = subjects
   if (first === undefined && !flags.inbox && flags.stream === undefined) {
@@ -221,6 +240,16 @@ export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
   if (flags.graph && !isOutputTerminal()) throw new UsageError('--graph needs a terminal')
 }
 
+function checkExpect({expect, count}: SubscribeFlags): void {
+  if (expect === 0) throw new UsageError('--expect must be at least 1')
+  if (expect && count && count < expect) {
+    throw new UsageError(
+      `--count ${count} stops before the ${expect} messages of --expect`,
+      'raise --count, or omit it',
+    )
+  }
+}
+
 function checkStream(subjects: string[], flags: SubscribeFlags): void {
   const isStream = readsStream(flags)
   const {ack, durable, direct, stream} = flags
@@ -238,6 +267,9 @@ function checkStream(subjects: string[], flags: SubscribeFlags): void {
   }
   if (durable !== undefined && stream === undefined) {
     throw new UsageError('--durable needs a stream', 'add --stream')
+  }
+  if (flags.command !== undefined && durable === undefined) {
+    throw new UsageError('--command needs a consumer', 'add --stream and --durable')
   }
   if (ack && isStream && durable === undefined) {
     throw new UsageError('--ack needs a consumer', 'add --stream and --durable, or omit --ack')

@@ -7,6 +7,7 @@ import {duration} from '../output/human.ts'
 import type {Delivered, Listener, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 import {pauseReading, resumeReading, tapSubscription} from '../wire/tap.ts'
+import type {Trigger} from './trigger.ts'
 
 /** How long to wait for messages in flight after an interruption. */
 const DRAIN_MS = 400
@@ -24,6 +25,10 @@ export type LimitOptions = {
   wait?: number
   /** Messages for which this returns false are dropped. */
   isWanted?: (frame: Frame, delivered?: Delivered) => boolean
+  /** Counts the messages that are not dropped, for a caller that needs this after a failure too. */
+  tally?: {received: number}
+  /** Started when the server is ready to send messages. `wait` begins when it has ended. */
+  trigger?: Trigger
 }
 
 export type ReceptionOptions = LimitOptions & {
@@ -96,6 +101,7 @@ export class Reception implements Listener {
       await Promise.race([nc.flush(), this.over])
       this.hooks.ready()
       this.limits.begin()
+      this.limits.ready()
       if (interrupt.aborted) this.over.resolve()
       await this.over
 
@@ -244,6 +250,7 @@ export class ReceptionLimits {
   private receivedBefore = 0
   private lastMessage = 0
   private cancelWait: (() => void) | undefined
+  private isClosed = false
 
   constructor(options: LimitOptions, finish: () => void, isPaused: () => boolean) {
     this.options = options
@@ -261,11 +268,22 @@ export class ReceptionLimits {
     if (this.isReached || this.isIgnored?.(frame.subject)) return false
     if (this.options.isWanted?.(frame, delivered) === false) return false
     this.received++
+    if (this.options.tally) this.options.tally.received++
     return true
   }
 
-  /** Starts the time limit. */
+  /** Starts the time limit, unless it has to wait for a trigger. */
   begin(): void {
+    if (!this.options.trigger) this.startTimer()
+  }
+
+  /** To be called when the server has the subscription or the consumer. */
+  ready(): void {
+    void this.options.trigger?.start().then(() => this.startTimer())
+  }
+
+  private startTimer(): void {
+    if (this.isClosed || this.cancelWait) return
     this.restart()
     if (this.options.wait) this.endAfterSilence(this.options.wait)
   }
@@ -282,6 +300,7 @@ export class ReceptionLimits {
   }
 
   close(): void {
+    this.isClosed = true
     this.cancelWait?.()
   }
 

@@ -2,6 +2,7 @@ import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {Acknowledger} from '../jetstream/consume/acknowledger.ts'
+import type {ConsumerInfo} from '../jetstream/consumers.ts'
 import {decodeHeaders, type Message, omittedSize} from '../message/headers.ts'
 import {
   encodeRecord,
@@ -33,6 +34,8 @@ export interface MessageSink extends Recipient {
   message(frame: Frame, details: Details): void
   /** Called before the first message if a stream is read. */
   useStream?(api: JetStreamApi, stream: string): Promise<void>
+  /** Called before the first message of a durable consumer. */
+  useConsumer?(api: JetStreamApi, info: ConsumerInfo): void
   /** Resolves when all messages so far are processed; undefined if they are. */
   readonly working?: Promise<void> | undefined
 }

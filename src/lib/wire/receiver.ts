@@ -16,6 +16,8 @@ export type Delivered = {
 export interface Receiver<Delivery = Delivered> {
   /** Frame and delivery are valid only during the call. Returns true to stop. */
   message(frame: Frame, delivery: Delivery): unknown
+  /** Called, perhaps repeatedly, when messages that a stream stores from now on will be read. */
+  ready?(): void
   /** Called after all messages from one read of the socket. */
   chunk?(): void
   /** Reading pauses until it resolves. */

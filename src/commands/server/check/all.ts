@@ -3,6 +3,7 @@ import {readChecks} from '../../../lib/diagnosis/check/config-file.ts'
 import {summarizeResults} from '../../../lib/diagnosis/check/render.ts'
 import {renderSummaryAs} from '../../../lib/diagnosis/check/render-text.ts'
 import {findWorstLevel} from '../../../lib/diagnosis/check/run.ts'
+import {describeZeroThreshold} from '../../../lib/diagnosis/check/zero-threshold.ts'
 import {examples, Flags} from '../../../lib/flags/flags.ts'
 
 export default class ServerCheckAll extends CheckCommand {
@@ -21,6 +22,12 @@ export default class ServerCheckAll extends CheckCommand {
   async run() {
     const {flags} = await this.parse(ServerCheckAll)
     const jobs = await readChecks(flags.config, (context) => this.loadSettings(context))
+    for (const {name, check, zeros} of jobs) {
+      for (const zero of zeros) {
+        const warning = describeZeroThreshold(check, zero, Boolean(flags.wait))
+        if (warning) this.warn(`WARNING: check ${name}: ${warning}`)
+      }
+    }
 
     const results = await this.untilOk(jobs, flags.wait)
 

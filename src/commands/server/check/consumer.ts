@@ -9,5 +9,6 @@ export default class ServerCheckConsumer extends createCheckCommand(consumer) {
     'Checks pending messages, acknowledgements, the last delivery and replicas. Thresholds can also be set in the metadata of the consumer, for example `io.nats.monitor.unprocessed-critical`; flags override them.'
   static override examples = examples(
     '--stream ORDERS --consumer DISPATCH --unprocessed-critical 100k --last-delivery-critical 1h',
+    '--stream ORDERS --consumer DISPATCH --unprocessed-critical 1 --outstanding-ack-critical 1 --wait 1m',
   )
 }

@@ -10,6 +10,7 @@ import {replaceFile} from '../../os/files.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
 import {type Check, type CheckResult, CODES, findWorstLevel, runAll, type Task} from './run.ts'
+import {describeZeroThreshold} from './zero-threshold.ts'
 
 const namespaceFlag = Flags.custom<string>({
   helpValue: 'NAME',
@@ -119,12 +120,20 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Check<
     static override flags = {...check.flags, ...commonFlags}
 
     async run() {
-      const {flags} = await this.parse(SingleCheck)
+      const {flags, raw} = await this.parse(SingleCheck)
       const {format = 'nagios', outfile, namespace, wait} = flags
       const task = {
         check,
         ready: check.prepare(flags as unknown as Interfaces.InferredFlags<F>),
         settings: await this.settings(),
+      }
+
+      for (const token of raw) {
+        if (token.type !== 'flag') continue
+        const value = (flags as {[name: string]: unknown})[token.flag]
+        const given = {name: token.flag, text: token.input, value}
+        const warning = describeZeroThreshold(check, given, Boolean(wait))
+        if (warning) this.warn(`WARNING: ${warning}`)
       }
 
       const [result] = (await this.untilOk([task], wait)) as [CheckResult]

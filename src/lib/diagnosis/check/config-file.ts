@@ -14,8 +14,12 @@ import {jetstream} from './jetstream.ts'
 import type {Check, Task} from './run.ts'
 import {meta, server} from './servers.ts'
 import {consumer, kv, message, stream} from './streams.ts'
+import type {GivenOption} from './zero-threshold.ts'
 
-export type CheckJob = Task & {name: string}
+export type CheckJob = Task & {
+  name: string /** The properties that were read as 0. */
+  zeros: GivenOption[]
+}
 
 /** In bytes; enough for thousands of checks. */
 const MAX_SIZE = 2 ** 20
@@ -74,10 +78,10 @@ export async function readChecks(
       kindField && document.oneOf(kindField, 'kind', Object.keys(KINDS) as (keyof typeof KINDS)[])
     const name = nameField && document.text(nameField, 'name')
     const settings = await readContextSettings(fields.get('context') ?? file.get('context'))
-    const ready = kind && (await readProperties(document, kind, fields.get('properties'), item.at))
-    if (!ready || name === undefined || !settings) continue
+    const read = kind && (await readProperties(document, kind, fields.get('properties'), item.at))
+    if (!read || name === undefined || !settings) continue
 
-    jobs.push({name, check: KINDS[kind], ready, settings})
+    jobs.push({name, check: KINDS[kind], ...read, settings})
     names.push({name, at: item.at})
   }
 
@@ -106,6 +110,7 @@ async function readProperties(
 
   // oclif's type of flags includes `json`.
   const options: {[name: string]: unknown; json: undefined} = {json: undefined}
+  const zeros: GivenOption[] = []
   let isComplete = true
   for (const [name, flag] of Object.entries(flags)) {
     const property = properties.get(name)
@@ -114,11 +119,14 @@ async function readProperties(
       document.fault(entry?.keyAt ?? at, `a check of kind ${kind} has the property ${name}`)
     }
     if (options[name] === undefined && (property || flag.required)) isComplete = false
+
+    const value = options[name]
+    if (property && value === 0) zeros.push({name, value, text: document.text(property, name)})
   }
 
-  return isComplete
-    ? validFields(document, properties, at, () => check.prepare(options))
-    : undefined
+  if (!isComplete) return undefined
+  const ready = await validFields(document, properties, at, () => check.prepare(options))
+  return ready && {ready, zeros}
 }
 
 const KINDS = {

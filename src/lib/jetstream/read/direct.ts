@@ -149,6 +149,7 @@ export async function readDirect(
   }
 
   const readAll = async () => {
+    receiver.ready?.()
     while (!over) {
       const outcome = await readBatch()
       await receiver.busy

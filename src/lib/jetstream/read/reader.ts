@@ -202,6 +202,7 @@ class Reading implements OrderedReader {
       this.start = {sequence: plus(after, 1)}
     }
 
+    this.receiver.ready?.()
     if (slice.end === 'pending') this.left = Math.min(this.left, pending)
     if (consumer.pending() === 0) await this.checkEnd()
   }

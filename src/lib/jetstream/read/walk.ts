@@ -115,6 +115,7 @@ class Walker {
       if (this.isOver) return
 
       if (round === 0) {
+        this.receiver.ready?.()
         options.warn(
           `Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`,
         )

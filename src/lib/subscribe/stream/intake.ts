@@ -54,6 +54,10 @@ export class Intake implements Receiver {
     this.limits.begin()
   }
 
+  ready(): void {
+    this.limits.ready()
+  }
+
   get received(): number {
     return this.limits.received
   }
@@ -80,6 +84,10 @@ export class Intake implements Receiver {
   chunk(): void {
     this.limits.chunk()
     this.sink.chunk?.()
+
+    // The time that a program takes for a message is no time without messages.
+    const restart = () => this.limits.restart()
+    this.sink.working?.then(restart, restart)
   }
 
   get busy(): Promise<void> | undefined {

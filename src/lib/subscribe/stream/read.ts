@@ -16,18 +16,19 @@ export async function readStream(
   sink: MessageSink,
   interrupt: AbortSignal,
   {notice, warn}: {notice(text: string): void; warn(text: string): void},
-  isWanted?: LimitOptions['isWanted'],
+  limits: LimitOptions,
 ): Promise<void> {
-  const {durable, direct, wait, 'ignore-subject': ignore = []} = flags
+  const {durable, direct} = flags
+  const {ignore} = limits
   const stream = await findStream(api, subjects, flags.stream)
   await sink.useStream?.(api, stream)
-  const limits = {ignore, count: flags.count ?? 0, wait, isWanted}
   let intake: Intake
 
   if (durable !== undefined) {
     const {limitBackup, openDurable, readDurable} = await import('./durable.ts')
     checkName('consumer', durable)
     const {info, acknowledged} = await openDurable(api, stream, durable, flags, notice)
+    sink.useConsumer?.(api, info)
     const origin = {stream, consumer: durable, acknowledged}
     const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
     intake = new Intake(
@@ -37,9 +38,10 @@ export async function readStream(
       interrupt,
     )
     intake.begin()
+    intake.ready()
 
     const untilEmpty = flags['terminate-at-end']
-    const oneByOne = flags.translate !== undefined
+    const oneByOne = flags.translate !== undefined || flags.command !== undefined
     await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
   } else {
     const slices = await planSlices(api, stream, subjects, flags, warn)

@@ -1,0 +1,85 @@
+import type {ChildProcess} from 'node:child_process'
+import spawn from 'cross-spawn'
+import {after} from '../base/timer.ts'
+import type {Variables} from '../connection/variables.ts'
+import {isWindows} from '../os/platform.ts'
+import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
+
+/** Time between SIGTERM and SIGKILL. An interrupted command ends within a second. */
+const KILL_MS = 500
+
+type ChildOptions = {
+  env: Variables
+  /** Ends the program. */
+  stop: AbortSignal
+  /** The file descriptor for its stdout. */
+  stdout: 1 | 2
+  /** Without it, stdin is empty. */
+  input?: Uint8Array
+  shell?: boolean
+}
+
+type ChildExit = {code: number | null; signal: NodeJS.Signals | null}
+
+/**
+ * Runs a program that writes directly to our output, and does not outlive this command.
+ *
+ * @throws Error if it cannot be started
+ */
+export function runChild(
+  [file, ...args]: [string, ...string[]],
+  {env, stop, stdout, input, shell}: ChildOptions,
+): Promise<ChildExit> {
+  // With a process group of its own, what the program has started can be ended too. On a terminal
+  // it stays in ours, where it can prompt and Ctrl+C reaches all processes.
+  const detached = !isWindows && !isInputTerminal() && !isErrorTerminal()
+
+  return new Promise((resolve, reject) => {
+    const child = spawn(file, args, {
+      env: {...process.env, ...env},
+      stdio: [input ? 'pipe' : 'ignore', stdout, 2],
+      detached,
+      shell,
+    })
+
+    const kill = () => sendSignal(child, 'SIGKILL', detached)
+    let cancelKill = () => {}
+    const terminate = () => {
+      sendSignal(child, 'SIGTERM', detached)
+      cancelKill = after(KILL_MS, kill)
+    }
+    const release = () => {
+      cancelKill()
+      stop.removeEventListener('abort', terminate)
+      process.removeListener('exit', kill)
+    }
+    stop.addEventListener('abort', terminate)
+    process.once('exit', kill)
+
+    child.on('error', (error: NodeJS.ErrnoException) => {
+      release()
+      reject(new Error(START_ERRORS[error.code ?? ''] ?? error.message))
+    })
+    child.on('exit', (code, signal) => {
+      release()
+      resolve({code, signal})
+    })
+
+    // The program may exit without reading its input.
+    child.stdin?.on('error', () => {}).end(input)
+  })
+}
+
+const START_ERRORS: {[code: string]: string} = {
+  ENOENT: 'no such program',
+  EACCES: 'not permitted to run it',
+}
+
+function sendSignal(child: ChildProcess, signal: NodeJS.Signals, isGroup: boolean): void {
+  try {
+    if (isGroup && child.pid) process.kill(-child.pid, signal)
+    else child.kill(signal)
+  } catch {
+    // It has ended already.
+  }
+}
