@@ -2,6 +2,7 @@
 export const guides: {[name: string]: {page: string; summary: string}} = {
   'quick-start': {page: 'quick-start.md', summary: 'Try the main commands on a temporary server'},
   cookbook: {page: 'cookbook.md', summary: 'Recipes for common tasks'},
+  scripts: {page: 'scripts.md', summary: 'Expect messages, and run a program for each'},
   troubleshooting: {page: 'troubleshooting.md', summary: 'Find the cause of a problem'},
   bodies: {page: 'bodies.md', summary: 'Decode and encode bodies, with and without schemas'},
   safety: {page: 'safety.md', summary: 'Read-only contexts, and changes that delete messages'},

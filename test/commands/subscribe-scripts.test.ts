@@ -9,7 +9,7 @@ const {nats} = server
 const client = await connectTo(server.url)
 let streams = 0
 
-/** Creates a stream with the messages 1, 2, … and the consumer C. */
+/** Creates a stream with the messages 0, 1, … and the consumer C. */
 async function prepare(messages: number, config: object = {}) {
   const stream = `S${++streams}`
   const subject = `s${streams}.a`
@@ -126,9 +126,9 @@ describe.each([
   test('acknowledges, terminates or redelivers by the exit code', async () => {
     const {words, info} = await prepareCommand(3)
     const script =
-      'id=$(cat).$NATS_REQUEST_DELIVERIES; echo $id; case $id in 2.1) exit 65;; 3.1) exit 1;; esac'
+      'id=$(cat).$NATS_REQUEST_DELIVERIES; echo $id; case $id in 1.1) exit 65;; 2.1) exit 1;; esac'
     const result = await nats(words(script, '--count', '4', '--nak-delay', '100ms'))
-    expect(result).toMatchObject({code: 9, stdout: '1.1\n2.1\n3.1\n3.2\n'})
+    expect(result).toMatchObject({code: 9, stdout: '0.1\n1.1\n2.1\n2.2\n'})
     expect(await info()).toMatchObject({num_pending: 0, num_ack_pending: 0})
   })
 

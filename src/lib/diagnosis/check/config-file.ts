@@ -17,7 +17,8 @@ import {consumer, kv, message, stream} from './streams.ts'
 import type {GivenOption} from './zero-threshold.ts'
 
 export type CheckJob = Task & {
-  name: string /** The properties that were read as 0. */
+  name: string
+  /** The properties that were read as 0. */
   zeros: GivenOption[]
 }
 
