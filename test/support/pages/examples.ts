@@ -27,7 +27,7 @@ import {SYSTEM, startSystem} from '../servers/system.ts'
  * message.
  */
 const ENDLESS =
-  /nats (sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+  /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
 /** The exit code after SIGINT. */
 const INTERRUPTED = 130
 /** These need operators, accounts and users. */
@@ -36,6 +36,8 @@ const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
 
 /** Examples that cannot succeed here, with their expected error. */
 const EXCEPTIONS: [RegExp, RegExp][] = [
+  // The signal may arrive while the program runs.
+  [/subscribe .*--command/, /nats: error: interrupted/],
   // No fourth server can take over a replica, and there is no n4.
   [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
   [/--dry-run/, /would change|^$/],
