@@ -28,6 +28,8 @@ import {SYSTEM, startSystem} from '../servers/system.ts'
  */
 const ENDLESS =
   /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+/** Commands that run another `nats`, which the test of the shell does not have in its PATH. */
+const NESTED = /--trigger/
 /** The exit code after SIGINT. */
 const INTERRUPTED = 130
 /** These need operators, accounts and users. */
@@ -89,7 +91,7 @@ export async function testClusteredExamples(): Promise<void> {
 
 /** Whether an example can run in `nats shell`. */
 const isForShell = (example: string) =>
-  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE].some((other) => other.test(example))
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE, NESTED].some((other) => other.test(example))
 
 /**
  * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
