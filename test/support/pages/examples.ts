@@ -27,7 +27,9 @@ import {SYSTEM, startSystem} from '../servers/system.ts'
  * message.
  */
 const ENDLESS =
-  /nats (sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+  /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+/** Commands that run another `nats`, which the test of the shell does not have in its PATH. */
+const NESTED = /--trigger/
 /** The exit code after SIGINT. */
 const INTERRUPTED = 130
 /** These need operators, accounts and users. */
@@ -36,6 +38,8 @@ const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
 
 /** Examples that cannot succeed here, with their expected error. */
 const EXCEPTIONS: [RegExp, RegExp][] = [
+  // The signal may arrive while the program runs.
+  [/subscribe .*--command/, /nats: error: interrupted/],
   // No fourth server can take over a replica, and there is no n4.
   [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
   [/--dry-run/, /would change|^$/],
@@ -87,7 +91,7 @@ export async function testClusteredExamples(): Promise<void> {
 
 /** Whether an example can run in `nats shell`. */
 const isForShell = (example: string) =>
-  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE].some((other) => other.test(example))
+  ![CLUSTERED, SYSTEM, AUTH, ENDLESS, ALONE, OFFLINE, NESTED].some((other) => other.test(example))
 
 /**
  * Tests one of `parts` equal parts of the examples that need no cluster. Those without shell syntax
