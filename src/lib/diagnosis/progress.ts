@@ -4,7 +4,7 @@ import {mayBeBehind} from '../jetstream/progress/behind.ts'
 import {needsSecondSample} from '../jetstream/progress/problems.ts'
 import {countBacklog, INTERVAL_MS, type Sample} from '../jetstream/progress/sample.ts'
 import {isQuiet, mayBeStuck} from '../jetstream/progress/stuck.ts'
-import type {Note} from '../output/findings.ts'
+import {NOT_CHECKED, type Note} from '../output/findings.ts'
 import {counted} from '../output/human.ts'
 import type {Servers} from '../system/servers.ts'
 import {findProblems, PROGRESS_RULES} from './lint/rules.ts'
@@ -73,7 +73,7 @@ async function readStreams(servers: Servers, expect: number) {
 export function listUndecided({streams}: System, checks: string[]) {
   const notes: (Note & {check: ProgressRule; command: string})[] = []
   const add = (check: ProgressRule, object: string, state: string) => {
-    const evidence = `not checked: ${state}, and there is no second sample to compare with`
+    const evidence = `${NOT_CHECKED}: ${state}, and there is no second sample to compare with`
     if (checks.includes(check)) notes.push({check, object, evidence, command: 'nats lint'})
   }
 

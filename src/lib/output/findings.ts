@@ -18,6 +18,9 @@ export type Finding = {
   command?: string
 }
 
+/** Begins the evidence of a note about something that could not be judged. */
+export const NOT_CHECKED = 'not checked'
+
 /** Advice that is no problem. */
 export type Note = Omit<Finding, 'severity'>
 
@@ -83,13 +86,10 @@ export async function renderFindings(
     return join([...blocks, block, `${sum} in ${scope}; the rest was not checked`], '\n')
   }
 
-  return join(
-    [
-      ...blocks,
-      findings.length === 0 ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`,
-    ],
-    '\n',
-  )
+  const isWell =
+    findings.length === 0 && !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
+  const summary = isWell ? styled`${green('All is well')}: ${scope}` : `${sum} in ${scope}`
+  return join([...blocks, summary], '\n')
 }
 
 /** Consecutive findings with the same command share one line for it. */

@@ -144,6 +144,7 @@ describe('two clusters', () => {
     const doctor = await nats(`server doctor ${flag}`)
     expect(doctor.stdout).toMatch(/^NOT CHECKED\n {2}N\d\n {2}N\d\n/)
     expect(doctor.stdout).toMatch(/0 critical, 0 warnings in 1 server.*the rest was not checked/)
+    expect(doctor.code).toBe(1)
 
     const check = await nats(`server stream-check --json ${flag}`)
     expect(JSON.parse(check.stdout)).toMatchObject(Array(3).fill({status: 'NOT CHECKED'}))
