@@ -14,7 +14,7 @@ import {
   prepareAll,
 } from './client-group.ts'
 import {clock, sleep} from './clock.ts'
-import {type BenchmarkPlan, kinds} from './kinds/index.ts'
+import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
 import {
   type AgentFacts,
   type BenchmarkResult,
@@ -141,6 +141,7 @@ export async function runBench(
       receiver,
       timed: kinds[plan.kind].timed,
       stream: setup.stream,
+      loss_measured: measuresLoss(plan),
       runs,
       rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
       warnings: listWarnings(plan, runs, agents),

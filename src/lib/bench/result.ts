@@ -31,6 +31,8 @@ export type BenchmarkResult = {
   timed: string
   /** The configuration on the server. */
   stream?: StreamConfig
+  /** If false, `lost` is 0 and says nothing. Missing in results of older versions. */
+  loss_measured?: boolean
   /** One for each `--repeat`. */
   runs: Run[]
   /** Messages per second over all runs. */

@@ -29,7 +29,7 @@ export type Totals = {
   /** Sent again after a temporary failure. */
   retries: number
   reconnects: number
-  /** Expected but not received, if that is known. */
+  /** Expected but not received. Always 0 if `loss_measured` is false. */
   lost: number
   /** Received more than once. */
   duplicates: number

@@ -49,7 +49,31 @@ describe('a comparison', () => {
     expect(head).toEqual(['Figure', 'a.json', 'b.json', 'Ratio'])
     expect(rate).toEqual(['Rate', '1,010 msgs/sec', '910 msgs/sec', '0.90x, worse'])
     expect(p50).toEqual(['P50', expect.stringMatching(/ms$/), expect.stringMatching(/ms$/), '='])
-    expect(lost).toEqual(['Lost', '0', '0', '='])
+    expect(lost).toEqual(['Lost', 'not measured', 'not measured', ''])
+  })
+
+  test.for([
+    ['js pub async', undefined, false],
+    ['js consume', undefined, false],
+    ['sub', undefined, false],
+    ['latency', 'request', false],
+    ['latency', 'publish', true],
+    ['pubsub', undefined, true],
+  ] as const)('asserts on loss only if it was measured: %s %s', async ([kind, way, isMeasured]) => {
+    const result = createResult(kind)
+    const cwd = folderWith({'a.json': {...result, plan: {...result.plan, way}}})
+    const {stdout, stderr, code} = await nats(
+      'bench compare a.json --assert lost==0 --json --html a.html',
+      {cwd},
+    )
+
+    expect(code).toBe(isMeasured ? 0 : 10)
+    expect(stderr.includes('lost was not measured')).toBe(!isMeasured)
+    expect(JSON.parse(stdout).groups[0].results[0]).toMatchObject({
+      loss_measured: isMeasured,
+      figures: {lost: 0},
+    })
+    expect(readFileSync(join(cwd, 'a.html'), 'utf8').includes('not measured')).toBe(!isMeasured)
   })
 
   test('needs several runs for significance', async () => {

@@ -113,8 +113,9 @@ export function check(
 }
 
 /** Describes a finding: `rate >= 0.95x: 920,000 msgs/sec (0.920x)` */
-export function explain({assertion, found, ratio}: Finding, name: FigureName): string {
+export function explain({assertion, found, wanted, ratio}: Finding, name: FigureName): string {
   if (found === undefined) return `${assertion}: ${name} was not measured`
+  if (wanted === undefined) return `${assertion}: ${name} was not measured in the first result`
   return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
 }
 

@@ -9,7 +9,9 @@ import {
   type FigureName,
   figure,
   formatAmount,
+  isUnmeasured,
   type LabelledResult,
+  NOT_MEASURED,
   summarizeFigure,
 } from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
@@ -226,16 +228,34 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       name: result.name,
       kind: result.plan.kind,
       runs: result.runs.length,
-      figures: byName(
-        Object.keys(FIGURES) as FigureName[],
-        (name) => summarizeFigure(result, name)?.value,
-      ),
+      /** If false, `lost` is 0 and says nothing, and the verdict of its difference is `unknown`. */
+      loss_measured: !isUnmeasured(result, 'lost'),
+      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => getJsonValue(result, name)),
       differences:
         i === 0
           ? undefined
-          : byName(COMPARED, (name) => computeDifference(entries[0].result, result, name)),
+          : byName(COMPARED, (name) => getJsonDifference(entries[0].result, result, name)),
     })),
   }))
+
+/** Scripts rely on `lost` being a number. */
+const getJsonValue = (result: BenchmarkResult, name: FigureName): number | undefined =>
+  isUnmeasured(result, name) ? 0 : summarizeFigure(result, name)?.value
+
+function getJsonDifference(
+  first: BenchmarkResult,
+  other: BenchmarkResult,
+  name: FigureName,
+): Difference | undefined {
+  if (!isUnmeasured(first, name) && !isUnmeasured(other, name)) {
+    return computeDifference(first, other, name)
+  }
+  return {
+    first: getJsonValue(first, name) ?? 0,
+    value: getJsonValue(other, name) ?? 0,
+    verdict: 'unknown',
+  }
+}
 
 const byName = <T>(
   names: FigureName[],
@@ -248,11 +268,13 @@ const byName = <T>(
 export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries
   const figures = COMPARED.filter((name) =>
-    entries.some(({result}) => summarizeFigure(result, name)),
+    entries.some(({result}) => isUnmeasured(result, name) || summarizeFigure(result, name)),
   )
   const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
   const cell = (name: FigureName, {result}: Entry) =>
-    formatAmount(name, summarizeFigure(result, name)?.value)
+    isUnmeasured(result, name)
+      ? NOT_MEASURED
+      : formatAmount(name, summarizeFigure(result, name)?.value)
 
   const rows = figures.map((name) => [
     name === 'rate' ? 'Rate' : figure(name).head,

@@ -51,3 +51,7 @@ export const KINDS = Object.keys(all) as BenchKindName[]
 
 /** A benchmark as JSON, from flags or a plan file. */
 export type BenchmarkPlan = {kind: BenchKindName} & BenchmarkSettings
+
+/** The plan decides, so that this also works for results that were saved without `loss_measured`. */
+export const measuresLoss = (plan: BenchmarkPlan): boolean =>
+  kinds[plan.kind].measuresLoss?.(plan) ?? false

@@ -51,6 +51,8 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** Creates the work of one client. */
   workload(options: WorkloadOptions<Has>): Promise<Workload>
 
+  /** Whether the clients detect lost messages. Otherwise reports say `not measured`. */
+  measuresLoss?(plan: BenchmarkSettings): boolean
   /** The clients only receive: --size is the expected size. */
   receives?: true
   /** The subject can have wildcards. */

@@ -28,6 +28,8 @@ export const latency: BenchmarkKind<'subject'> = {
     rate: options.throughput || 1000,
     way: chooseWay(options),
   }),
+  // A request without a reply is an error.
+  measuresLoss: ({way}) => way !== 'request',
   minSize: ({request}) => (request ? 0 : MARK_BYTES),
   setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),

@@ -16,6 +16,7 @@ export const pubsub: BenchmarkKind<'subject'> = {
       MAX_CLIENTS,
     ),
   }),
+  measuresLoss: () => true,
   minSize: () => STAMP_BYTES,
   setUp: async (context) => (await import('../setup/publish.ts')).warnIfStored(context),
   workload: async (options) => (await import('../workload/pubsub.ts')).publishOrSubscribe(options),

@@ -6,6 +6,7 @@ import {readInputText} from '../../message/stdin.ts'
 import {bytes, counted, duration, number} from '../../output/human.ts'
 import type {Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
+import {isUnmeasured, NOT_MEASURED} from '../report/figures.ts'
 import type {BenchmarkResult} from '../result.ts'
 import {mergeLatencies} from '../tally.ts'
 import {sum} from '../totals.ts'
@@ -289,7 +290,8 @@ export function renderResults(results: BenchmarkResult[]): Text {
     'Lost',
   ]
 
-  const rows = results.map(({name = '', runs, rate}) => {
+  const rows = results.map((result) => {
+    const {name = '', runs, rate} = result
     const total = (figure: 'messages' | 'errors' | 'lost' | 'byte_rate') =>
       sum(runs.map((run) => run[figure]))
     const latency = mergeLatencies(runs.map((run) => run.latency))
@@ -304,7 +306,7 @@ export function renderResults(results: BenchmarkResult[]): Text {
       time(latency?.p50),
       time(latency?.p99),
       number(total('errors')),
-      number(total('lost')),
+      isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
     ]
   })
   return renderTable('Results', head, rows, {shorten: [0], drop: [7, 6, 3, 1]})

@@ -1,4 +1,5 @@
 import {bytes, number} from '../../output/human.ts'
+import {measuresLoss} from '../kinds/index.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../tally.ts'
 import {spread} from '../totals.ts'
@@ -91,8 +92,16 @@ export const figure = (name: FigureName): Definition => FIGURES[name]
 
 export type Figure = {value: number; runs: number[]}
 
+export const NOT_MEASURED = 'not measured'
+
+/** Whether a result has a 0 for the figure only because its kind does not measure it. */
+export const isUnmeasured = ({plan}: BenchmarkResult, name: FigureName): boolean =>
+  name === 'lost' && !measuresLoss(plan)
+
 /** The figure over all runs of a result; undefined if it was not measured. */
 export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figure | undefined {
+  if (isUnmeasured(result, name)) return undefined
+
   const {of, over} = figure(name)
   const runs = result.runs.map(of).filter((value) => value !== undefined)
   if (runs.length === 0) return undefined

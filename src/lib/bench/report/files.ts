@@ -7,7 +7,7 @@ import {renderCsv} from '../../output/csv.ts'
 import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../tally.ts'
-import type {LabelledResult} from './figures.ts'
+import {isUnmeasured, type LabelledResult, NOT_MEASURED} from './figures.ts'
 
 type Report = {
   title: string
@@ -152,7 +152,7 @@ const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 /**
  * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
  * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
- * `publishers` precedes it.
+ * `publishers` precedes it. The last column, `Lost`, is not one of the Go client.
  */
 export function toCsv(results: BenchmarkResult[]): string {
   const hasLatency = results.some(({runs}) =>
@@ -173,19 +173,23 @@ export function toCsv(results: BenchmarkResult[]): string {
     ...(hasLatency ? Object.values(LATENCIES).map((name) => latency?.[name].toFixed(6) ?? '') : []),
   ]
 
-  const rows = results.flatMap(({id, name, runs}) =>
-    runs.flatMap((run, i) => {
+  const rows = results.flatMap((result) =>
+    result.runs.flatMap((run, i) => {
+      const {id, name, runs} = result
       const runId = [
         id,
         ...(name === undefined ? [] : [name]),
         ...(runs.length > 1 ? [i + 1] : []),
       ].join('-')
-      return listRows(run).map(([client, totals]) => row(runId, client, totals))
+      return listRows(run).map(([client, totals]) => [
+        ...row(runId, client, totals),
+        isUnmeasured(result, 'lost') ? NOT_MEASURED : totals.lost,
+      ])
     }),
   )
 
   const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
-  return renderCsv([...COLUMNS, ...(hasLatency ? heads : [])], rows)
+  return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost'], rows)
 }
 
 function listRows(run: Run): [client: string, totals: Totals][] {

@@ -13,9 +13,11 @@ import {
   createPercentileReader,
   figure,
   formatCell,
+  isUnmeasured,
   latency as latencyText,
   medianRun,
   micros,
+  NOT_MEASURED,
   rate,
   rates,
   selectColumns,
@@ -39,9 +41,14 @@ export function renderResult(result: BenchmarkResult): Text {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
   }
 
+  const unmeasured: Row[] = isUnmeasured(result, 'lost') ? [['Lost', NOT_MEASURED]] : []
   for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
     // The first group sends the messages, so the target rate applies to it.
-    const rows = [...(i === 0 ? targetRows(result.plan, run, totals) : []), ...faultRows(totals)]
+    const rows = [
+      ...(i === 0 ? targetRows(result.plan, run, totals) : []),
+      ...unmeasured,
+      ...faultRows(totals),
+    ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
 

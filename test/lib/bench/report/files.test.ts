@@ -26,10 +26,10 @@ describe('CSV', () => {
       ]),
     ])
     expect(csv).toBe(
-      `#RunID,ClientID,MsgCount,MsgBytes,MsgsPerSec,BytesPerSec,DurationSecs
-RUN,S0,1000,128000,1000,128000.000000,1.000000
-RUN,S1,500,64000,1000,128000.000000,0.500000
-RUN,total,1500,192000,1500,192000.000000,1.000000
+      `#RunID,ClientID,MsgCount,MsgBytes,MsgsPerSec,BytesPerSec,DurationSecs,Lost
+RUN,S0,1000,128000,1000,128000.000000,1.000000,not measured
+RUN,S1,500,64000,1000,128000.000000,0.500000,not measured
+RUN,total,1500,192000,1500,192000.000000,1.000000,not measured
 `,
     )
   })
@@ -43,12 +43,12 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
 
     const [head, client] = cellsOf(csv)
     expect(head!.slice(7).join()).toBe(
-      'MinLatencyMicroSecs,AvgLatencyMicroSecs,MaxLatencyMicroSecs,P50LatencyMicroSecs,P90LatencyMicroSecs,P99LatencyMicroSecs,P99.9LatencyMicroSecs,StdDevLatencyMicroSecs',
+      'MinLatencyMicroSecs,AvgLatencyMicroSecs,MaxLatencyMicroSecs,P50LatencyMicroSecs,P90LatencyMicroSecs,P99LatencyMicroSecs,P99.9LatencyMicroSecs,StdDevLatencyMicroSecs,Lost',
     )
 
     // The Go client would count each request twice.
     expect(client!.slice(0, 3)).toEqual(['RUN', 'P0', '5'])
-    expect(client).toHaveLength(15)
+    expect(client).toHaveLength(16)
     expect(Number(client![7])).toBeCloseTo(1000, 0)
   })
 
@@ -66,7 +66,7 @@ RUN,total,1500,192000,1500,192000.000000,1.000000
       ),
     )
     expect(rows[2]![2]).toBe('7')
-    expect(rows[1]!.slice(7)).toEqual(Array(8).fill(''))
+    expect(rows[1]!.slice(7)).toEqual([...Array(8).fill(''), '0'])
   })
 
   test('quotes a name with a comma', () => {

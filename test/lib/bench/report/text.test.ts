@@ -104,7 +104,8 @@ describe('the lines of the Go client', () => {
 
 describe('a result', () => {
   test('shows faults only if there are any', () => {
-    expect(String(renderResult(createResult('sub')))).not.toMatch(/Lost|Errors|Retries/)
+    expect(String(renderResult(createResult('sub')))).not.toMatch(/Errors|Retries/)
+    expect(String(renderResult(createResult('sub')))).toContain('Lost: not measured')
     const errors = Array.from({length: 7}, (_, i) => ({message: `fault ${i}`, count: 7 - i}))
     const run = createRun([{}], {
       errors: 28,
@@ -119,6 +120,7 @@ describe('a result', () => {
     Target Rate: 2,000 msgs/sec
   Achieved Rate: 1,000 msgs/sec (50.0%)
     Interrupted: after 1,000 messages
+           Lost: not measured
         Retries: 2,000
      Reconnects: 1
          Errors: 28
@@ -169,7 +171,7 @@ describe('a result', () => {
       ['median', '200'],
       ['max', '300'],
     ])
-    expect(text).not.toContain('Lost')
+    expect(text).not.toMatch(/│ +Lost/)
   })
 })
 

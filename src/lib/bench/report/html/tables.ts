@@ -8,8 +8,10 @@ import {
   type FigureName,
   figure,
   formatCell,
+  isUnmeasured,
   latency,
   medianRun,
+  NOT_MEASURED,
   rate,
   selectColumns,
   summarizeFigure,
@@ -211,10 +213,14 @@ function faultTile(result: BenchmarkResult): Markup {
     count: summarizeFigure(result, name)?.value ?? 0,
   })).filter(({count}) => count > 0)
   const [first, ...others] = faults
-  if (!first) return tile('Errors and losses', 'none', '', 'no retries or reconnects')
+  const hasLoss = !isUnmeasured(result, 'lost')
+  const title = hasLoss ? 'Errors and losses' : 'Errors'
+  const describe = (details: string[]) =>
+    [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
+  if (!first) return tile(title, 'none', '', describe(['no retries or reconnects']))
 
-  const more = others.map(({name, count}) => `${number(count)} ${name}`).join(', ')
-  return tile('Errors and losses', number(first.count), first.name, more, '', 'bad')
+  const more = describe(others.map(({name, count}) => `${number(count)} ${name}`))
+  return tile(title, number(first.count), first.name, more, '', 'bad')
 }
 
 /** A row. The first cell is its head. */
@@ -235,10 +241,13 @@ const listHeads = (columns: FigureName[]) => columns.map((name) => figure(name).
 
 export function resultTable(shown: Shown[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
-  const columns = selectColumns(runs, COLUMNS)
+  const measured = selectColumns(runs, COLUMNS)
+  const columns = COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
   const rows = shown.map(({result, label, color, base: first}) => [
     html`<span class="c${color % 8}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
+      if (isUnmeasured(result, name)) return NOT_MEASURED
+
       const value = summarizeFigure(result, name)?.value
       const base = summarizeFigure(first, name)?.value
       if (value === undefined) return undefined
