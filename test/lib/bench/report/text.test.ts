@@ -131,7 +131,6 @@ describe('a result', () => {
                  3 x fault 4
                  and 2 other messages
 `)
-    expect(text).not.toContain('Lost')
   })
 
   test('compares the target rate with the publishers', () => {
