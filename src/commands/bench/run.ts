@@ -1,7 +1,10 @@
 import {BenchCommand} from '../../lib/bench/command.ts'
+import {forReport, groupResults} from '../../lib/bench/compare/compare.ts'
 import {agentFlags} from '../../lib/bench/flags.ts'
+import {checkStreams} from '../../lib/bench/plan-file/check-streams.ts'
 import {loadPlan, renderPlan, renderResults, selectStages} from '../../lib/bench/plan-file/read.ts'
-import {Args, examples, Flags, force} from '../../lib/flags/flags.ts'
+import {openReports} from '../../lib/bench/report/files.ts'
+import {Args, examples, Flags, force, text} from '../../lib/flags/flags.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'
@@ -11,6 +14,7 @@ export default class BenchRun extends BenchCommand {
   static override examples = examples(
     'plan.yaml',
     'plan.yaml --dry-run',
+    'plan.yaml --html report.html',
     'plan.yaml --stage publish --json',
     "'{stages: [{name: a, sweep: {size: [16, 1KiB]}, jobs: [{kind: pub, subject: b}]}]}'",
   )
@@ -22,6 +26,7 @@ export default class BenchRun extends BenchCommand {
   }
   static override flags = {
     'dry-run': Flags.boolean({summary: 'Show the stages and jobs without running them'}),
+    html: text('FILE', 'Save a report with charts as a single HTML page'),
     force,
     ...agentFlags,
     stage: Flags.string({
@@ -39,6 +44,8 @@ export default class BenchRun extends BenchCommand {
 
     const plan = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(plan.stages, flags.stage)
+    checkStreams(stages)
+    const reports = openReports({html: flags.html}, this.warn)
     if (flags['dry-run']) {
       this.log(() => renderPlan({...plan, stages}))
       return {
@@ -60,7 +67,12 @@ export default class BenchRun extends BenchCommand {
       for (const warning of warnings) this.warn(`${name}: ${warning}`)
     }
 
-    if (results.length > 0) this.log(() => renderResults(results))
+    if (results.length > 0) {
+      this.log(() => renderResults(results))
+      const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
+      for (const saved of await reports.write(forReport(groups, true), results)) this.notice(saved)
+    }
+
     if (failure) throw failure
     return results
   }

@@ -2,8 +2,15 @@ import {randomUUID} from 'node:crypto'
 import {PassedOnExit, UsageError} from '../../lib/base/errors.ts'
 import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags/flags.ts'
 import {withExecEnvironment} from '../../lib/local-server/environment.ts'
-import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-server/launch.ts'
+import {
+  describeProcess,
+  LaunchCommand,
+  launch,
+  serverFlags,
+  showLog,
+} from '../../lib/local-server/launch.ts'
 import {runCommand} from '../../lib/output/programs.ts'
+import {isErrorTerminal} from '../../lib/output/terminal.ts'
 
 export default class ServerExec extends LaunchCommand {
   readonly impact = 'writes'
@@ -12,7 +19,10 @@ export default class ServerExec extends LaunchCommand {
     'Starts a server on a free port, runs the command with NATS_URL set to its URL, and stops the server afterwards. The exit ' +
     'code is that of the command, or 127 if the command does not exist. The selected context and the variables for logins, TLS ' +
     'and proxies do not apply inside, and `nats server` commands use the system account (NATS_SYSTEM_URL). With --config, ' +
-    'the accounts are those of the file, and the variables for a login stay.'
+    'the accounts are those of the file, and the variables for a login stay.\n\n' +
+    'A server that crashes or is killed with kill -9 is restarted on its ports with its data; with --restart-delay, also one ' +
+    'that is shut down normally. NATS_SERVER_PIDS has the process IDs at the start, and the files NAME.pid in ' +
+    'NATS_SERVER_PID_DIR have the current ones.'
   static override examples = examples(
     '-- npm test',
     '--cluster 3 -- ./integration.sh',
@@ -33,6 +43,7 @@ export default class ServerExec extends LaunchCommand {
       summary: 'Add no system account user, so that the server accepts any login',
     }),
   }
+  static override contradictions = [{'no-restart': ['restart-delay'] as const}]
 
   async run() {
     const {args, flags} = await this.parse(ServerExec)
@@ -43,9 +54,16 @@ export default class ServerExec extends LaunchCommand {
     const onLog = showLog(this.warn, () => flags.trace)
     const hasSystemUser = flags.config === undefined && !flags['no-system-account']
     const systemPassword = hasSystemUser ? randomUUID() : undefined
-    const servers = await launch(binary, {...flags, port: flags.port ?? 0}, {onLog, systemPassword})
     let done = false
-    servers.ended.then((how) => done || this.warn(how))
+    const warn = (text: string) => done || this.warn(text)
+    const options = {onLog, systemPassword, restartsByDefault: true, warn}
+    const servers = await launch(binary, {...flags, port: flags.port ?? 0}, options)
+    for (const {ended} of servers.supervisors) ended.then(warn)
+
+    // In the usual case, a script with one server, stderr has only the output of the command.
+    if (flags.cluster || flags['restart-delay'] !== undefined || isErrorTerminal()) {
+      for (const server of servers.servers) this.notice(describeProcess(server))
+    }
 
     try {
       if (files) {

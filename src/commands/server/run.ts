@@ -7,7 +7,13 @@ import type {Operator} from '../../lib/auth/store.ts'
 import {CliError, ExitCode} from '../../lib/base/errors.ts'
 import type {Context} from '../../lib/connection/context/context.ts'
 import {examples, port, text, withFallbacks} from '../../lib/flags/flags.ts'
-import {LaunchCommand, launch, serverFlags, showLog} from '../../lib/local-server/launch.ts'
+import {
+  describeProcess,
+  LaunchCommand,
+  launch,
+  serverFlags,
+  showLog,
+} from '../../lib/local-server/launch.ts'
 import {guard} from '../../lib/local-server/processes.ts'
 import {MAX_STOP_MS} from '../../lib/local-server/start.ts'
 
@@ -16,6 +22,8 @@ const SERVER = 'Server of nats server run'
 const SYSTEM_ACCOUNT = 'System account of nats server run'
 /** Allow the servers to stop after a signal. */
 const GRACE_MS = MAX_STOP_MS + 2000
+/** Logged many times a second while a member is down, which would hide the report of its restart. */
+const ROUTE_ERROR = 'Error trying to connect to route'
 
 export default class ServerRun extends LaunchCommand<
   {url: string; servers: ReturnType<typeof serverRecord>[]; binary: string} & Partial<SavedContexts>
@@ -27,10 +35,14 @@ export default class ServerRun extends LaunchCommand<
     'created. Files of --apply are applied before that; changes that would delete data are only reported. Without --config, ' +
     'servers listen on the loopback address only. Their warnings and errors are printed, or all log lines with --trace. ' +
     '--context NAME saves the URL as a context and selects it until the server stops. Without --config, it also saves ' +
-    'NAME-sys for the system account, which `nats server` commands need.'
+    'NAME-sys for the system account, which `nats server` commands need.\n\n' +
+    'In a cluster, the process IDs are printed on stderr, and a server that crashes or is killed with kill -9 is restarted on ' +
+    'its ports with its data. If a single server ends, a server is shut down normally, or one cannot start again, the command ' +
+    'ends with exit code 1. With --restart-delay, every server that ends is restarted.'
   static override examples = examples(
     '--jetstream',
     '--cluster 3 --context demo',
+    '--cluster 3 --restart-delay 10s',
     '--config server.conf --store-dir ./data',
     '--operator ACME --jetstream',
     '--apply nats.yaml',
@@ -48,7 +60,10 @@ export default class ServerRun extends LaunchCommand<
     },
     {port: '4222'},
   )
-  static override contradictions = [{operator: ['config', 'context'] as const}]
+  static override contradictions = [
+    {operator: ['config', 'context'] as const},
+    {'no-restart': ['restart-delay'] as const},
+  ]
 
   /** Printed once clients can connect. */
   async run() {
@@ -62,16 +77,16 @@ export default class ServerRun extends LaunchCommand<
     const files = await this.readFiles(flags)
     const binary = await this.obtainServer(flags)
     let isRunning = false
-    const onLog = showLog(
-      this.warn,
-      (line) => flags.trace || (isRunning && /\[(WRN|ERR|FTL)\]/.test(line)),
-    )
+    const isProblem = (line: string) =>
+      /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
+    const onLog = showLog(this.warn, (line) => flags.trace || (isRunning && isProblem(line)))
     const interrupt = this.untilClosed()
     const config = operator ? await createOperatorConfig(operator) : flags.config
 
     // Without a context for the system account, the server accepts any login.
     const systemPassword = context !== undefined && config === undefined ? randomUUID() : undefined
-    const options = {signal: interrupt, onLog, systemPassword}
+    const restartsByDefault = flags.cluster !== undefined
+    const options = {signal: interrupt, onLog, systemPassword, restartsByDefault, warn: this.warn}
     const servers = await launch(binary, {...flags, config}, options).catch((error) => {
       if (!interrupt.aborted) throw error
     })
@@ -95,13 +110,17 @@ export default class ServerRun extends LaunchCommand<
       }
 
       if (operator) this.notice(`accepting users of operator ${flags.operator}`)
+      if (restartsByDefault || flags['restart-delay'] !== undefined) {
+        for (const server of servers.servers) this.notice(describeProcess(server))
+      }
+
       this.log(url)
       this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
       if (interrupt.aborted) return
 
       if (target) files.follow(target, this.notice)
       const how = await Promise.race([
-        servers.ended,
+        ...servers.supervisors.map(({ended}) => ended),
         once(interrupt, 'abort').then(() => undefined),
       ])
       if (how) throw new CliError(how)

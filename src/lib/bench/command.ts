@@ -134,7 +134,11 @@ export abstract class BenchCommand extends NatsCommand {
    */
   protected async announcePlans(plans: BenchmarkPlan[], flags: LossFlags): Promise<Announcement> {
     const {forecastBenchmarks} = await import('./setup/loss.ts')
-    const {plan, ownPurges} = await forecastBenchmarks(await this.jetstream(), plans)
+    const {plan, ownPurges} = await forecastBenchmarks(
+      await this.jetstream(),
+      plans,
+      flags['dry-run'],
+    )
     const announcement = await this.announceLoss(plan, flags)
     for (const purge of ownPurges) this.reportDeletion(`Purging ${purge}`)
     return announcement

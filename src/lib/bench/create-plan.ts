@@ -69,6 +69,9 @@ export function createPlan(
     ...settings?.(options),
   }
   checkRate(plan, options)
+
+  const given = BUCKET_FLAGS.filter((flag) => options[flag] !== undefined)
+  if (plan.bucket && given.length > 0) plan.bucket.given = given
   return plan
 }
 
@@ -84,6 +87,8 @@ function checkRate({rate, clients}: BenchmarkPlan, {multisubject, ...given}: Ben
   )
   if (!multisubject && flags.length > 0) throw new UsageError(`--${flags[0]} needs --multisubject`)
 }
+
+const BUCKET_FLAGS = ['storage', 'replicas', 'maxbytes', 'history'] as const
 
 /** Flags that only affect a new stream. */
 const NEW_STREAM_FLAGS = ['storage', 'replicas', 'maxbytes', 'dedupwindow', 'persistasync'] as const

@@ -135,7 +135,10 @@ const purge = (what: string) => ({
   ...lossFlags,
 })
 export const stream = {stream: text('STREAM', 'Stream to use')}
-const storage = choice(['memory', 'file'], 'Storage of a new stream or bucket')
+const storage = choice(
+  ['memory', 'file'],
+  'Storage; the stream or bucket of an earlier benchmark is replaced if it differs',
+)
 const replicas = (what: string) => number('a number of replicas', `Replicas of a new ${what}`, 5)
 const newStream = {
   create: Flags.boolean({summary: 'Create the stream, or update one that a benchmark created'}),

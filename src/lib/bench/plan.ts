@@ -84,6 +84,8 @@ export type BucketPlan = {
   maxBytes?: number
   history?: number
   purge?: boolean
+  /** The settings that are not defaults. They also apply to the bucket of an earlier benchmark. */
+  given?: ('storage' | 'replicas' | 'maxbytes' | 'history')[]
   /** Bytes of a chunk of an object. */
   chunkSize?: number
   /** Chooses random keys from this many. */

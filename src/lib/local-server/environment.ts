@@ -1,4 +1,5 @@
-import {mkdtemp, rm, writeFile} from 'node:fs/promises'
+import {renameSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {EXEC_VARIABLE, type ExecSession} from '../connection/context/exec.ts'
@@ -6,6 +7,7 @@ import {KEPT} from '../connection/context/store.ts'
 import {textSettings} from '../connection/settings.ts'
 import {configFolder} from '../os/platform.ts'
 import {guard} from './processes.ts'
+import type {Supervisor} from './supervise.ts'
 
 const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as const
 const TLS = ['tlscert', 'tlskey', 'tlsca'] as const
@@ -45,7 +47,7 @@ export function isolateEnvironment({url, isConfigured}: Started): NodeJS.Process
  * @param password of the user `sys`, if the servers have one
  */
 export async function withExecEnvironment<T>(
-  started: Started,
+  started: Started & {supervisors: Supervisor[]},
   password: string | undefined,
   run: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
@@ -59,6 +61,11 @@ export async function withExecEnvironment<T>(
     await writeFile(session.selectionFile, '')
 
     const env = isolateEnvironment(started)
+    env.NATS_SERVER_PIDS = started.supervisors.flatMap(({pid}) => pid ?? []).join(' ')
+    env.NATS_SERVER_PID_DIR = join(folder, 'pids')
+    await mkdir(env.NATS_SERVER_PID_DIR)
+    for (const server of started.supervisors) keepPidFile(server, env.NATS_SERVER_PID_DIR)
+
     if (password !== undefined) {
       session.system = {
         ports: started.url.split(',').map((url) => Number(new URL(url).port)),
@@ -68,7 +75,25 @@ export async function withExecEnvironment<T>(
     }
     return await run({...env, [EXEC_VARIABLE]: JSON.stringify(session)})
   } finally {
+    for (const server of started.supervisors) server.onChange = undefined
     await rm(folder, {recursive: true, force: true})
     watch.release()
   }
+}
+
+/** Keeps the process ID in NAME.pid while a server runs, because a variable cannot follow restarts. */
+function keepPidFile(server: Supervisor, folder: string): void {
+  const file = join(folder, `${server.name.replace(/[/\\:]/g, '_')}.pid`)
+  server.onChange = () => {
+    try {
+      if (server.pid === undefined) return rmSync(file, {force: true})
+
+      // Readers must not see an empty file.
+      writeFileSync(`${file}.new`, `${server.pid}\n`)
+      renameSync(`${file}.new`, file)
+    } catch {
+      // The command has removed the folder, which must not prevent a restart.
+    }
+  }
+  server.onChange()
 }

@@ -3,19 +3,31 @@ import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../base/errors.ts'
 import {NatsCommand} from '../command.ts'
 import {resolveSettings, resolveTimeout} from '../connection/settings.ts'
-import {Flags, port as portFlag, repeatable, text, valueFlag} from '../flags/flags.ts'
+import {duration, Flags, port as portFlag, repeatable, text, valueFlag} from '../flags/flags.ts'
 import {makeFolder} from '../os/files.ts'
 import {isInputTerminal} from '../output/terminal.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
 import {type ServerOptions, startServer} from './start.ts'
+import {type RestartPolicy, Supervisor} from './supervise.ts'
+
+const RESTART_DELAY_MS = 2000
+
+type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
+
+type LaunchOptions = Pick<ServerOptions, 'signal' | 'onLog' | 'systemPassword'> & {
+  /** Whether crashed servers are restarted without --restart-delay. */
+  restartsByDefault: boolean
+  /** Reports that a server has ended or was restarted. */
+  warn(text: string): void
+}
 
 /** @throws UsageError for an unusable folder; CliError when a server does not start */
 export async function launch(
   binary: string,
-  flags: Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'> & {port?: number},
-  more: Pick<ServerOptions, 'signal' | 'onLog' | 'systemPassword'>,
+  flags: ServerFlags & {port?: number},
+  {restartsByDefault, warn, ...more}: LaunchOptions,
 ) {
   const {config, cluster, apply, 'store-dir': storeDir} = flags
   // A configuration file has its own folder for the data.
@@ -31,18 +43,38 @@ export async function launch(
     ? await startCluster(cluster, options)
     : [{...(await startServer(options)), name}]
 
+  const policy = chooseRestartPolicy(flags, restartsByDefault)
+  const supervisors = servers.map((server) => new Supervisor(server, policy, warn))
+
   return {
     /** Separated by commas. */
     url: servers.map(({url}) => url).join(','),
     isConfigured: config !== undefined,
+    /** As they were first started. */
     servers,
-    /** Resolves when a server ends, to its name and the reason. */
-    ended: Promise.race(
-      servers.map(async (server) => `${server.name ?? 'nats-server'} ${await server.ended}`),
-    ),
-    stop: async () => void (await Promise.all(servers.map((server) => server.stop()))),
+    supervisors,
+    stop: async () => void (await Promise.all(supervisors.map((server) => server.stop()))),
   }
 }
+
+function chooseRestartPolicy(flags: ServerFlags, restartsByDefault: boolean): RestartPolicy {
+  const delay = flags['restart-delay']
+  if (delay !== undefined) return {when: 'always', delay}
+
+  const restarts = restartsByDefault && !flags['no-restart']
+  return {when: restarts ? 'crashed' : 'never', delay: RESTART_DELAY_MS}
+}
+
+/** `local-1: process ID 4711, nats://127.0.0.1:4222` */
+export const describeProcess = ({
+  name = 'nats-server',
+  pid,
+  url,
+}: {
+  name?: string
+  pid: number
+  url: string
+}): string => `${name}: process ID ${pid}, ${url}`
 
 /**
  * Creates a receiver for the log that shows the wanted lines with the name of the server, without
@@ -154,6 +186,11 @@ export const serverFlags = {
   cluster: clusterSize({
     summary: `Start a cluster of N servers (2 to ${MAX_SERVERS}), with JetStream`,
   }),
+  'restart-delay': duration({
+    summary:
+      'Restart every server that ends after this time (default: 2s, only after a crash or kill -9)',
+  }),
+  'no-restart': Flags.boolean({summary: 'Do not restart a server that crashes or is killed'}),
   apply: repeatable(
     'PATH',
     'Enable JetStream and apply this file or folder as `nats apply` does, again whenever it changes',

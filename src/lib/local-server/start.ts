@@ -41,9 +41,21 @@ export type LocalServer = {
   log(): string
   /** Resolves when the process ends, to the reason. */
   ended: Promise<string>
+  /** How the process has ended. */
+  exit(): ServerExit
+  /** Contains the temporary files. */
+  folder: string
+  /**
+   * Starts a server that has ended again, with its ports and data. The result replaces this one.
+   *
+   * @throws as startServer, but keeps the temporary files
+   */
+  restart(signal?: AbortSignal): Promise<LocalServer>
   /** Stops the server and removes its temporary files. */
   stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void>
 }
+
+export type ServerExit = {code: number | null; signal: NodeJS.Signals | null}
 
 /** The file that nats-server writes when it is ready. */
 type Ports = {nats?: string[]; monitoring?: string[]; websocket?: string[]}
@@ -71,6 +83,17 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     )
   }
 
+  try {
+    return await startProcess(options, folder)
+  } catch (error) {
+    await removeFolder(folder)
+    throw error
+  }
+}
+
+const removeFolder = (folder: string) => rm(folder, {recursive: true, force: true, maxRetries: 3})
+
+async function startProcess(options: ServerOptions, folder: string): Promise<LocalServer> {
   const child = spawn(options.binary, serverArguments(options, folder), {
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl+C must not reach the server, which stops after its clients.
@@ -83,7 +106,6 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     const [error] = (await once(child, 'error').catch((thrown) => [thrown])) as [
       NodeJS.ErrnoException,
     ]
-    await rm(folder, {recursive: true, force: true})
     throw isOutOfFiles(error) ? error : failure(options, `could not be run: ${error.message}`, '')
   }
 
@@ -102,14 +124,13 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     watch.release()
   })
 
-  const stop = async (signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM') => {
-    if (!gone) {
-      child.kill(signal)
-      const force = setTimeout(() => child.kill('SIGKILL'), MAX_STOP_MS)
-      await ended
-      clearTimeout(force)
-    }
-    await rm(folder, {recursive: true, force: true, maxRetries: 3})
+  const kill = async (signal: 'SIGTERM' | 'SIGKILL') => {
+    if (gone) return
+
+    child.kill(signal)
+    const force = setTimeout(() => child.kill('SIGKILL'), MAX_STOP_MS)
+    await ended
+    clearTimeout(force)
   }
 
   try {
@@ -120,19 +141,30 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     const url = ports.nats![0]!
     const httpUrl = ports.monitoring?.[0]
     const websocketUrl = ports.websocket?.[0]
+    const port = Number(new URL(url).port)
+    const httpPort = httpUrl?.startsWith('http:') ? Number(new URL(httpUrl).port) : options.httpPort
 
     return {
       url,
-      port: Number(new URL(url).port),
+      port,
       httpUrl,
       websocketUrl,
       pid: child.pid!,
       log,
       ended,
-      stop,
+      exit: () => ({code: child.exitCode, signal: child.signalCode}),
+      folder,
+      async restart(signal) {
+        await removePortsFiles(folder)
+        return startProcess({...options, port, httpPort, signal}, folder)
+      },
+      async stop(signal = 'SIGTERM') {
+        await kill(signal)
+        await removeFolder(folder)
+      },
     }
   } catch (error) {
-    await stop('SIGKILL')
+    await kill('SIGKILL')
     throw error
   }
 }
@@ -155,6 +187,12 @@ function serverArguments(options: ServerOptions, folder: string): string[] {
   }
 
   return [...args, ...(options.args ?? [])]
+}
+
+/** A killed server leaves its file, which would make the next one look ready. */
+async function removePortsFiles(folder: string): Promise<void> {
+  const files = (await readdir(folder)).filter((name) => name.endsWith('.ports'))
+  await Promise.all(files.map((name) => rm(join(folder, name), {force: true})))
 }
 
 async function readPorts(

@@ -210,7 +210,7 @@ describe('the stream', () => {
     expect((await info(file)).config.persist_mode).toBe('async')
   })
 
-  test('is updated by --create, except its storage', async () => {
+  test('is updated by --create', async () => {
     const name = next()
     await bench(nats, `js pub sync ${name} --stream ${name} --create --msgs 5`)
     await bench(
@@ -223,12 +223,6 @@ describe('the stream', () => {
       max_bytes: 20 * 1024 * 1024,
       allow_atomic: true,
     })
-
-    await nats.fails(
-      `bench js pub sync ${name} --stream ${name} --create --storage memory`,
-      8,
-      'with storage file',
-    )
   })
 
   test('ignores its flags without --create, with a warning', async () => {

@@ -110,7 +110,10 @@ test('reports a server that ends before the command', async () => {
     env,
     stdin: '',
   })
-  await running.waitFor('stderr', /^\d\d:\d\d:\d\d lab was killed by SIGKILL\n$/)
+  await running.waitFor(
+    'stderr',
+    /^\d\d:\d\d:\d\d lab was killed by SIGKILL; restarting it in 2s\n/,
+  )
   running.end()
   expect((await running.done).code).toBe(4)
 })

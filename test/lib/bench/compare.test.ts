@@ -64,7 +64,7 @@ describe('differences', () => {
       value: 95,
       ratio: 0.95,
     })
-    expect(computeDifference(rated(100), rated(95), 'lost')).toMatchObject({
+    expect(computeDifference(rated(100), rated(95), 'errors')).toMatchObject({
       ratio: undefined,
       verdict: 'same',
     })
@@ -184,7 +184,7 @@ describe('assertions', () => {
       wanted: 950,
     })
     expect(holds('p99 <= 1.5x', delayed(2), delayed(1))).toMatchObject({held: false})
-    expect(holds('lost <= 2x', rated(1), rated(1))).toMatchObject({held: true, wanted: 0})
+    expect(holds('errors <= 2x', rated(1), rated(1))).toMatchObject({held: true, wanted: 0})
   })
 
   test('fail if the figure was not measured', () => {

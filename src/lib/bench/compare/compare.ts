@@ -1,6 +1,6 @@
 import {largest, smallest} from '../../base/integers.ts'
 import {bytes, number} from '../../output/human.ts'
-import {join, type Text} from '../../output/sanitize.ts'
+import {join, styled, type Text} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
 import {planFacts} from '../plan.ts'
 import {
@@ -105,12 +105,12 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
   const between = others.flatMap(({label, result}) => {
     const kind = result.plan.kind
     const baseKind = first.result.plan.kind
-    const settings = differences(collectSettings(first.result), collectSettings(result))
+    const settings = listChangedSettings(first.result, result)
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
     const environment = differences(collectEnvironment(first.result), collectEnvironment(result))
 
-    // Jobs of one plan differ intentionally.
-    const isComparable = plan.length === 0 || withinFile
+    // Jobs of one plan differ intentionally, and a single setting is what the user compares.
+    const isComparable = withinFile || (kind === baseKind && settings.length <= 1)
     return [
       ...(isComparable
         ? []
@@ -123,11 +123,20 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
   return [...between, ...own]
 }
 
+const listChangedSettings = (first: BenchmarkResult, other: BenchmarkResult): string[] =>
+  differences(collectSettings(first), collectSettings(other))
+
+/** Describes the setting in which two results of a kind differ, if it is the only one. */
+function findComparedSetting(first: BenchmarkResult, other: BenchmarkResult): string | undefined {
+  const settings = listChangedSettings(first, other)
+  return first.plan.kind === other.plan.kind && settings.length === 1 ? settings[0] : undefined
+}
+
 type Facts = Record<string, unknown>
 
 const differences = (before: Facts, after: Facts): string[] =>
   [...new Set([...Object.keys(before), ...Object.keys(after)])]
-    .filter((name) => before[name] !== after[name])
+    .filter((name) => (before[name] ?? 'none') !== (after[name] ?? 'none'))
     .map((name) => `${name} ${shown(after[name])} instead of ${shown(before[name])}`)
 
 const shown = (value: unknown) =>
@@ -140,10 +149,17 @@ const STREAM_FIELDS = [
   'discard',
   'compression',
   'max_msgs_per_subject',
+  'max_bytes',
+  'persist_mode',
 ]
 
+/** Settings of a plan that the configuration of the stream has too, with their actual values. */
+const STREAM_SETTINGS = new Set(['storage', 'replicas', 'history', 'max-bytes'])
+
 function collectSettings({plan, stream}: BenchmarkResult): Facts {
-  const facts = Object.entries(planFacts(plan)).filter(([name]) => !IGNORED_FIELDS.has(name))
+  const facts = Object.entries(planFacts(plan))
+    .filter(([name]) => !IGNORED_FIELDS.has(name))
+    .filter(([name]) => !(stream && STREAM_SETTINGS.has(name)))
   const ofStream = stream
     ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
     : []
@@ -228,6 +244,8 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       name: result.name,
       kind: result.plan.kind,
       runs: result.runs.length,
+      /** The setting that differs from the first result, if it is the only one. */
+      compared_setting: findComparedSetting(entries[0].result, result),
       /** If false, `lost` is 0 and says nothing, and the verdict of its difference is `unknown`. */
       loss_measured: !isUnmeasured(result, 'lost'),
       figures: byName(Object.keys(FIGURES) as FigureName[], (name) => getJsonValue(result, name)),
@@ -295,7 +313,11 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const note = runs.some((count) => count < MIN_RUNS)
     ? `Too few runs to judge significance; measure with --repeat ${MIN_RUNS} or more.`
     : 'better, worse: the difference exceeds the variation between runs.'
-  return join([table, note], '\n')
+  const settings = others.flatMap(({label, result}) => {
+    const setting = findComparedSetting(first.result, result)
+    return setting === undefined ? [] : [styled`${label}: ${setting}`]
+  })
+  return join([table, ...settings, note], '\n')
 }
 
 const VERDICTS = {

@@ -6,7 +6,8 @@ import {newObjectConfig} from '../../object/config.ts'
 import {metaSubject, metaSubjects} from '../../object/meta.ts'
 import type {BucketPlan} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import {BUCKET_DESCRIPTION, ifFound} from './publish.ts'
+import {ifFound} from './publish.ts'
+import {BUCKET_DESCRIPTION, isCreatedByBenchmark, reconfigure} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,
@@ -25,23 +26,54 @@ export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<Wo
   return setUpPutting(context, OBJECT, newObjectConfig(bucket.name, toBucketOptions(bucket)))
 }
 
-/** Finds or creates the bucket. An existing one is used unchanged. */
+/** Finds or creates the bucket. */
 async function setUpPutting(
-  {plan, api, announcement, warn}: SetupContext<'bucket'>,
+  context: SetupContext<'bucket'>,
   kind: BucketKind,
   config: StreamConfig,
 ): Promise<WorkloadSetup> {
+  const {plan, api, announcement} = context
   const {name, purge} = plan.bucket
   const found = await ifFound(bucketInfo(api, kind, name))
-  const different = found ? listDifferences(found.config, config) : []
+  const info = found
+    ? await adapt(found, config, context)
+    : await createBucket(api, kind, config, announcement)
 
-  if (different.length > 0) {
-    warn(`Using the existing bucket ${name} unchanged: ${different.join(', ')}`)
-  }
-
-  const info = found ?? (await createBucket(api, kind, config, announcement))
   if (purge) await purgeStream(api, info.config.name, {}, announcement)
   return {facts: collectFacts(info, 0), stream: info.config}
+}
+
+const FIELDS = {
+  storage: 'storage',
+  replicas: 'num_replicas',
+  history: 'max_msgs_per_subject',
+  maxbytes: 'max_bytes',
+}
+
+/** Applies the given flags to the bucket of an earlier benchmark. Other buckets are not changed. */
+async function adapt(
+  found: StreamInfo,
+  wanted: StreamConfig,
+  context: SetupContext<'bucket'>,
+): Promise<StreamInfo> {
+  const {name, given = []} = context.plan.bucket
+  const changes = given
+    .map((flag) => FIELDS[flag])
+    .filter((field) => wanted[field] !== found.config[field])
+    .map((field) => [field, wanted[field]])
+  const isChanged = changes.length > 0 && isCreatedByBenchmark(found.config)
+  const config = {...found.config, ...Object.fromEntries(changes)}
+  const info = isChanged ? await reconfigure(found, config, `bucket ${name}`, context) : found
+
+  const different = listDifferences(info.config, wanted).join(', ')
+  if (different) {
+    context.warn(
+      isChanged
+        ? `Bucket ${name} keeps ${different}`
+        : `Using the existing bucket ${name} unchanged: ${different}`,
+    )
+  }
+  return info
 }
 
 const COMPARED = {

@@ -6,6 +6,7 @@ import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {counted} from '../../output/human.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {findStoringStreams, ifFound, isOwnStream} from './publish.ts'
+import {findFixedSetting, isCreatedByBenchmark} from './reconfigure.ts'
 
 /** Most benchmarks do not need this. */
 const loadEffects = () => import('./effects.ts')
@@ -14,15 +15,28 @@ const loadEffects = () => import('./effects.ts')
  * Finds out what benchmarks purge, push out, consume or overwrite. What earlier benchmarks have
  * stored needs no confirmation.
  *
+ * @param isDryRun includes the streams that would be created again, which a run reports itself
  * @returns also what is purged without one: `5 messages from stream benchstream`
  */
-export async function forecastBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[]) {
+export async function forecastBenchmarks(
+  api: JetStreamApi,
+  plans: BenchmarkPlan[],
+  isDryRun = false,
+) {
   const forecasts: Forecast[] = []
   const purged = new Map<string, StreamInfo>()
   for (const plan of plans) {
     const name = findStreamName(plan)
     const info = name === undefined ? undefined : await ifPermitted(ifFound(streamInfo(api, name)))
     if (info && (plan.stream?.purge || plan.bucket?.purge)) purged.set(describeStream(plan), info)
+    if (
+      isDryRun &&
+      info &&
+      isCreatedByBenchmark(info.config) &&
+      findFixedSetting(plan, info.config)
+    ) {
+      forecasts.push(describePurge(info))
+    }
     forecasts.push(...((await ifPermitted(forecastWork(api, plan, info))) ?? []))
   }
 

@@ -3,7 +3,7 @@ import {CliError, describeError, ExitCode, NotFoundError} from '../../base/error
 import type {Integer} from '../../base/integers.ts'
 import {isNotFound, JetStreamApi} from '../../jetstream/api.ts'
 import {purgeStream} from '../../jetstream/loss/requests.ts'
-import {createStream, updateStream} from '../../jetstream/make-stream.ts'
+import {createStream} from '../../jetstream/make-stream.ts'
 import {
   checkVersion,
   jetstreamVersion,
@@ -20,17 +20,18 @@ import {matcher} from '../../message/subject.ts'
 import type {SettingsWith} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
+import {
+  findFixedSetting,
+  isCreatedByBenchmark,
+  reconfigure,
+  STREAM_DESCRIPTION,
+} from './reconfigure.ts'
 
-/**
- * These descriptions and names mark streams that benchmarks created, which are purged without
- * confirmation.
- */
-const STREAM_DESCRIPTION = 'nats bench stream'
-export const BUCKET_DESCRIPTION = 'nats bench bucket'
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']
 
-export const isOwnStream = ({name, description = ''}: StreamConfig): boolean =>
-  OWN_STREAMS.includes(name) || [STREAM_DESCRIPTION, BUCKET_DESCRIPTION].includes(description)
+/** Whether a stream is meant for benchmarks. It is then purged without confirmation. */
+export const isOwnStream = (config: StreamConfig): boolean =>
+  OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
 
 /** Resolves to undefined if the requested stream, consumer or bucket does not exist. */
 export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
@@ -88,7 +89,8 @@ async function findOrCreate(
   const {plan, api, announcement} = context
   const {name, create, persistAsync} = plan.stream
   const found = await ifFound(streamInfo(api, name))
-  const isAsync = persistAsync || found?.config.persist_mode === 'async'
+  const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
+  const isAsync = persistAsync || staysAsync
   if (found) {
     return create
       ? adapt(found, newConfig(plan, version, isAsync), context)
@@ -137,12 +139,13 @@ function newConfig(
 async function adapt(
   found: StreamInfo,
   wanted: NewConfig,
-  {plan, api, announcement}: SetupContext<'subject' | 'stream'>,
+  context: SetupContext<'subject' | 'stream'>,
 ): Promise<StreamInfo> {
+  const {plan, api, warn} = context
   const before = found.config
   const {storage, num_replicas: replicas, name, subjects = []} = before
   const isOwn = isOwnStream(before)
-  if (storage !== wanted.storage || (!isOwn && replicas !== wanted.num_replicas)) {
+  if (!isOwn && (storage !== wanted.storage || replicas !== wanted.num_replicas)) {
     throw new CliError(
       `stream ${name} already exists with storage ${storage} and ${replicas} replicas, not ${wanted.storage} and ${wanted.num_replicas}`,
       {
@@ -154,7 +157,17 @@ async function adapt(
   if (!isOwn) return checkAccepts(found, plan, api)
 
   const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
-  return updateStream(api, before, {...before, ...wanted, subjects: all}, announcement)
+  if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
+    warn(
+      `Stream ${name} keeps its asynchronous persistence; use another --stream to measure without it`,
+    )
+  }
+
+  // An update must not mark a stream of the user as one that benchmarks may delete.
+  const kept = findFixedSetting(plan, before)
+    ? {}
+    : {...before, ...wanted, description: before.description}
+  return reconfigure(found, {...wanted, ...kept, subjects: all}, `stream ${name}`, context)
 }
 
 async function checkAccepts(
