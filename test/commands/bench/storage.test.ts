@@ -50,6 +50,8 @@ test.each(['js pub async, subject: sweep, create: true', 'kv put'])(
     )
 
     expect(code).toBe(0)
+    // A run that starts before the new replicas have a leader loses its first message.
+    expect(JSON.parse(stdout)).toMatchObject(Array(4).fill({runs: [{retries: 0}]}))
     expect(
       (JSON.parse(stdout) as BenchmarkResult[]).map(
         ({stream}) => `${stream?.storage} ${stream?.num_replicas}`,

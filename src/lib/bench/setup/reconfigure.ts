@@ -1,9 +1,12 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
+import {poll} from '../../base/retry.ts'
+import {listPeers} from '../../jetstream/cluster-info.ts'
 import {withoutServerMetadata} from '../../jetstream/config/metadata.ts'
 import {listConsumers} from '../../jetstream/consumers.ts'
 import {deleteStream} from '../../jetstream/loss/requests.ts'
 import {createStream, updateStream} from '../../jetstream/make-stream.ts'
-import type {StreamConfig, StreamInfo} from '../../jetstream/streams.ts'
+import {describeUnfinished} from '../../jetstream/move/wait.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
 import {bytes, counted} from '../../output/human.ts'
 import {type BenchmarkSettings, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
@@ -46,7 +49,10 @@ export async function reconfigure(
     for (const limit of listLoweredLimits(found, wanted)) {
       warn(`Deleting the oldest messages of ${what} that exceed ${limit}`)
     }
-    return updateStream(api, config, wanted, announcement)
+
+    const updated = await updateStream(api, config, wanted, announcement)
+    if (wanted.num_replicas !== config.num_replicas) await waitForReplicas(wanted, what, context)
+    return updated
   }
 
   await checkDeletable(found, `${what} must be created again for ${setting}`, context)
@@ -56,6 +62,27 @@ export async function reconfigure(
   )
   await deleteStream(api, config.name, announcement)
   return createStream(api, withoutServerMetadata(wanted), announcement)
+}
+
+const MAX_SCALING_MS = 30_000
+/** Without a leader there is no response, so the next request must not wait long. */
+const RESPONSE_MS = 500
+
+/** Otherwise the benchmark would measure the election and the copying of old messages. */
+async function waitForReplicas(
+  {name, num_replicas: replicas = 1}: StreamConfig,
+  what: string,
+  {api, warn}: SetupContext,
+): Promise<void> {
+  const isReady = async () => {
+    const cluster = (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+    const peers = listPeers(cluster)
+    const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)
+    return areCurrent && describeUnfinished(cluster) === undefined
+  }
+
+  if (await poll(isReady, {timeout: MAX_SCALING_MS, interval: 100, until: Boolean})) return
+  warn(`The replicas of ${what} are not ready yet, which affects the result`)
 }
 
 function listLoweredLimits({config, state}: StreamInfo, wanted: StreamConfig): string[] {
