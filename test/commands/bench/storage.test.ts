@@ -1,6 +1,8 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {toOfferedPlan} from '../../../src/lib/bench/agent/offer.ts'
+import {createPlan} from '../../../src/lib/bench/create-plan.ts'
 import type {BenchmarkResult} from '../../../src/lib/bench/result.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {bench} from '../../support/run/bench.ts'
@@ -127,4 +129,9 @@ test('a plan is checked before it runs', async () => {
     '--html: cannot write',
   )
   await nats.fails('kv info BOTH', 3, 'BOTH')
+})
+
+test('agents get the same plan whether or not a default was given, as older versions expect', () => {
+  const given = createPlan('kv put', {storage: 'file', replicas: 1}, undefined)
+  expect(toOfferedPlan(given)).toEqual(createPlan('kv put', {}, undefined))
 })

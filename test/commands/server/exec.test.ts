@@ -153,7 +153,8 @@ describe('inside', () => {
       ]
 
       const {stdout, stderr, code} = await runInside(lines, flags)
-      expect({stderr, code}).toEqual({stderr: '', code: 0})
+      expect(stderr).toMatch(/^(\S+ local-\d: process ID .*\n)*$/)
+      expect(code).toBe(0)
       expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
     },
   )

@@ -10,7 +10,7 @@ import {sleep} from '../clock.ts'
 import type {Environment} from '../result.ts'
 import {type AgentEvents, AgentGroup} from './agent-group.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
-import {type Offer, PROTOCOL, release} from './offer.ts'
+import {type Offer, PROTOCOL, release, toOfferedPlan} from './offer.ts'
 
 const RETRY_INTERVAL_MS = 250
 const MAX_AGENTS = 1000
@@ -212,7 +212,7 @@ export class Agents {
       kind: plan.kind,
       words,
       payload: payload?.length,
-      plan: {...plan, payload: undefined},
+      plan: toOfferedPlan(plan),
       clients: members.map(({client}) => client),
     }
 

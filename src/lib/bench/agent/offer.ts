@@ -93,7 +93,7 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
 
   try {
     const plan = createPlan(kind, await readWords(kind, words), payload)
-    if (toJson(plan) !== toJson(offer.plan)) throw otherVersion(offer, version)
+    if (toJson(toOfferedPlan(plan)) !== toJson(offer.plan)) throw otherVersion(offer, version)
     if (plan.size > MAX_PAYLOAD) {
       throw new Refusal(400, `--size must be at most ${MAX_PAYLOAD} bytes`)
     }
@@ -107,6 +107,13 @@ export async function readOffer(text: string, version: string): Promise<Offer> {
     throw error
   }
 }
+
+/** A plan without what only the coordinator uses. Agents of older versions refuse unknown fields. */
+export const toOfferedPlan = (plan: BenchmarkPlan): BenchmarkPlan => ({
+  ...plan,
+  payload: undefined,
+  bucket: plan.bucket && {...plan.bucket, given: undefined},
+})
 
 const invalidOffer = () => new Refusal(400, 'the offer is invalid')
 
