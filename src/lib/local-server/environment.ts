@@ -1,10 +1,11 @@
-import {renameSync, rmSync, writeFileSync} from 'node:fs'
+import {rmSync} from 'node:fs'
 import {mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {EXEC_VARIABLE, type ExecSession} from '../connection/context/exec.ts'
 import {KEPT} from '../connection/context/store.ts'
 import {textSettings} from '../connection/settings.ts'
+import {replaceFile} from '../os/files.ts'
 import {configFolder} from '../os/platform.ts'
 import {guard} from './processes.ts'
 import type {Supervisor} from './supervise.ts'
@@ -86,11 +87,8 @@ function keepPidFile(server: Supervisor, folder: string): void {
   const file = join(folder, `${server.name.replace(/[/\\:]/g, '_')}.pid`)
   server.onChange = () => {
     try {
-      if (server.pid === undefined) return rmSync(file, {force: true})
-
-      // Readers must not see an empty file.
-      writeFileSync(`${file}.new`, `${server.pid}\n`)
-      renameSync(`${file}.new`, file)
+      if (server.pid === undefined) rmSync(file, {force: true})
+      else replaceFile(file, `${server.pid}\n`, 0o600)
     } catch {
       // The command has removed the folder, which must not prevent a restart.
     }
