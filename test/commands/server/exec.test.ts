@@ -110,7 +110,10 @@ test('reports a server that ends before the command', async () => {
     env,
     stdin: '',
   })
-  await running.waitFor('stderr', /^\d\d:\d\d:\d\d lab was killed by SIGKILL\n$/)
+  await running.waitFor(
+    'stderr',
+    /^\d\d:\d\d:\d\d lab was killed by SIGKILL; restarting it in 2s\n/,
+  )
   running.end()
   expect((await running.done).code).toBe(4)
 })
@@ -150,7 +153,8 @@ describe('inside', () => {
       ]
 
       const {stdout, stderr, code} = await runInside(lines, flags)
-      expect({stderr, code}).toEqual({stderr: '', code: 0})
+      expect(stderr).toMatch(/^(\S+ local-\d: process ID .*\n)*$/)
+      expect(code).toBe(0)
       expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
     },
   )
