@@ -1,6 +1,3 @@
-import {addSecondSample} from '../../lib/diagnosis/progress.ts'
-import {completeDiagnosis, readMonitoredSystem} from '../../lib/diagnosis/unchecked.ts'
-import type {Servers} from '../../lib/system/servers.ts'
 import {Exit, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {
@@ -19,11 +16,14 @@ import {
   renderDiagnosis,
 } from '../../lib/diagnosis/doctor.ts'
 import {readOwnAccount} from '../../lib/diagnosis/offline.ts'
+import {addSecondSample} from '../../lib/diagnosis/progress.ts'
 import type {System} from '../../lib/diagnosis/system.ts'
+import {completeDiagnosis, readMonitoredSystem} from '../../lib/diagnosis/unchecked.ts'
 import {duration, examples, Flags, valueFlag, withFallbacks} from '../../lib/flags/flags.ts'
 import {createApi} from '../../lib/jetstream/api.ts'
 import {sourceFlags} from '../../lib/system/flags.ts'
 import {LiveServers} from '../../lib/system/live.ts'
+import type {Servers} from '../../lib/system/servers.ts'
 
 const NAMES = Object.keys(CHECKS) as CheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
