@@ -10,6 +10,7 @@ import {
 } from '../../../src/lib/diagnosis/lint/setup.ts'
 import type {StreamInfo} from '../../../src/lib/jetstream/streams.ts'
 import {pick} from '../../../src/lib/system/conform.ts'
+import {leadsWithDeletion} from '../../support/program/advice.ts'
 
 const NOW = '2026-12-18T16:00:00.5Z'
 
@@ -215,6 +216,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       consumers: [{name: 'A', config: {filter_subject: 's.a'}}, {name: 'B'}],
     },
     'A and B both receive s.a',
+    'consumer info S A',
     'consumer rm S A',
   ],
   [
@@ -312,6 +314,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     {consumers: [{config: {deliver_subject: 'work', deliver_group: 'workers'}}]},
     'pushes to work for the group workers',
     'consumer copy S C C_PULL --pull --deliver 946',
+    'consumer info S C',
     'consumer rm S C',
   ],
   [
@@ -326,6 +329,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       ],
     },
     'had no activity for 45d0h0m0s and has 50 pending messages',
+    'consumer info S C',
     'consumer rm S C',
   ],
   [
@@ -364,6 +368,7 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
       })),
     },
     'has 3 orphaned chunks (2.0 KiB)',
+    'object info FILES',
     'object del FILES --orphans',
   ],
 ]
@@ -373,6 +378,7 @@ test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
   expect(more).toEqual([])
   expect(flaw?.evidence).toBe(evidence)
   expect(flaw?.fix?.map((words) => words.join(' ')) ?? []).toEqual(fix)
+  expect(leadsWithDeletion(`nats ${fix[0]}`)).toBe(false)
 })
 
 /** Similar setups without a problem. */
