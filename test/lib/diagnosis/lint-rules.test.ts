@@ -314,7 +314,6 @@ const FOUND: [StreamRule, Change, evidence: string, ...fix: string[]][] = [
     {consumers: [{config: {deliver_subject: 'work', deliver_group: 'workers'}}]},
     'pushes to work for the group workers',
     'consumer copy S C C_PULL --pull --deliver 946',
-    'consumer info S C',
     'consumer rm S C',
   ],
   [
