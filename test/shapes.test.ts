@@ -60,6 +60,7 @@ const COMMANDS = [
   'nats bench sub orders.new --msgs 3 --json',
   'nats bench pub b --msgs 3 --json',
   'nats bench pubsub b --msgs 3 --json',
+  'nats bench js pubsub orders.new --msgs 3 --stream ORDERS --json',
   'nats bench js ordered --stream ORDERS --msgs 3 --json',
   'nats bench js consume --stream ORDERS --msgs 3 --json',
   'nats bench js fetch --stream ORDERS --msgs 3 --json',

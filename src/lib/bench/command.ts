@@ -9,7 +9,7 @@ import {RateBar} from '../output/progress.ts'
 import {createPlan, unusedFlags} from './create-plan.ts'
 import type {BenchmarkObserver, EngineEnvironment} from './engine.ts'
 import {type BenchOptions, readPayload} from './flags.ts'
-import {type BenchKindName, type BenchmarkPlan, kinds} from './kinds/index.ts'
+import {type BenchKindName, type BenchmarkPlan, getGroupTitle, kinds} from './kinds/index.ts'
 import {type ClientRole, planFacts} from './plan.ts'
 import {labelled} from './report/figures.ts'
 import {openReports, type ReportPaths} from './report/files.ts'
@@ -193,7 +193,7 @@ function startLines(plan: BenchmarkPlan): string[] {
   const shares = assignShares(plan, roles)
   const lines = roles.slice(0, MAX_LINES).map((role, i) => {
     const count = isMixed && role === 'subscriber' ? plan.messages : shares[i]!.count
-    return `[${i + 1}] Starting ${isMixed ? `Core NATS ${role}` : title}, ${describeTask(plan, role, count)}`
+    return `[${i + 1}] Starting ${isMixed ? getGroupTitle(plan.kind, role) : title}, ${describeTask(plan, role, count)}`
   })
   if (roles.length > MAX_LINES) lines.push(`… and ${number(roles.length - MAX_LINES)} more`)
   return [`Starting ${title} benchmark [${facts.join(', ')}]`, ...lines]

@@ -1,5 +1,5 @@
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
-import type {CliError} from '../base/errors.ts'
+import {type CliError, describeError, NotFoundError} from '../base/errors.ts'
 import {largest} from '../base/integers.ts'
 import type {Settings} from '../connection/settings.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
@@ -14,7 +14,8 @@ import {
   prepareAll,
 } from './client-group.ts'
 import {clock, sleep} from './clock.ts'
-import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
+import {type BenchmarkPlan, kinds} from './kinds/index.ts'
+import type {GroupMember} from './plan.ts'
 import {
   type AgentFacts,
   type BenchmarkResult,
@@ -30,6 +31,7 @@ import {
   type EarlyEnd,
   findFailure,
   isIncomplete,
+  isLossMeasured,
   listWarnings,
   missingMessages,
   spread,
@@ -43,6 +45,7 @@ const LEAD_MS = 50
 /** The same time if all clients run in this thread. */
 const LEAD_HERE_MS = 2
 const CHECK_INTERVAL_MS = 50
+const REPAIR_INTERVAL_MS = 250
 /**
  * A subscriber waits this many times longer for its first message: the publisher is started
  * separately.
@@ -141,7 +144,7 @@ export async function runBench(
       receiver,
       timed: kinds[plan.kind].timed,
       stream: setup.stream,
-      loss_measured: measuresLoss(plan),
+      loss_measured: isLossMeasured({plan, runs}),
       runs,
       rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
       warnings: listWarnings(plan, runs, agents),
@@ -281,6 +284,7 @@ class Bench {
 
     const measured = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
     const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
+    const repairing = this.repairWhenStalled(measured, finished.signal)
     let activity = -1
     let activeAt = Math.max(start, clock())
 
@@ -302,7 +306,23 @@ class Bench {
 
     timeline.sample(clock() - start, countDone())
     signal.removeEventListener('abort', interrupt)
+    await repairing
     return timeline.timeline
+  }
+
+  private async repairWhenStalled(measured: GroupMember[], finished: AbortSignal): Promise<void> {
+    const {repair} = this.setup
+    const counters = new Float64Array(this.options.counters)
+    while (repair && !this.ending) {
+      const before = counters.slice()
+      await sleep(REPAIR_INTERVAL_MS, finished)
+      if (finished.aborted) return
+      if (measured.every(({client}) => counters[client] !== before[client])) continue
+
+      await repair().catch((error) => {
+        if (error instanceof NotFoundError) this.stop({failed: describeError(error)})
+      })
+    }
   }
 
   /** How long a run may go on without progress, in milliseconds. */

@@ -70,6 +70,16 @@ export type StreamPlan = {
 /** The consumer that a benchmark creates and deletes. */
 export const OWN_CONSUMER = 'nats-bench'
 
+/** The consumer of a subscriber of `js pubsub`, from what all of them have in common. */
+export const getSubscriberConsumer = <Config extends {name?: string}>(
+  common: Config,
+  client: number,
+) => ({...common, name: `${common.name}-${client + 1}`})
+
+/** The subjects that the publishers of a stream use. */
+export const getStoredSubjects = ({subject, subjects}: SettingsWith<'subject'>): string =>
+  subjects === undefined ? subject : `${subject}.*`
+
 export type ConsumerPlan = {
   name?: string
   acks?: 'explicit' | 'none' | 'all'

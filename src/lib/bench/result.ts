@@ -5,6 +5,7 @@ import type {Settings} from '../connection/settings.ts'
 import type {StreamConfig} from '../jetstream/streams.ts'
 import {getSecurity} from '../wire/internals.ts'
 import {formatUrl} from '../wire/server.ts'
+import type {DeliveryCheck} from './delivery/check.ts'
 import type {BenchmarkPlan} from './kinds/index.ts'
 import type {ClientRole} from './plan.ts'
 import type {Totals} from './tally.ts'
@@ -90,6 +91,8 @@ export type Run = Totals & {
   wanted_rate?: number
   /** Totals of the publishers of `pubsub`. */
   publishers?: Totals
+  /** Only for `js pubsub`. */
+  delivery?: DeliveryCheck
   clients: ClientResult[]
   timeline: Timeline
   client_load: ClientLoad

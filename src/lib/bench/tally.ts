@@ -6,6 +6,7 @@ import {
 } from 'hdr-histogram-js'
 import {type Described, describeError} from '../base/errors.ts'
 import {largest, smallest} from '../base/integers.ts'
+import type {ClientRecord} from './delivery/records.ts'
 import type {GroupMember} from './plan.ts'
 
 /** Maximum number of different error messages; others are counted together. */
@@ -31,7 +32,7 @@ export type Totals = {
   reconnects: number
   /** Expected but not received. Always 0 if `loss_measured` is false. */
   lost: number
-  /** Received more than once. */
+  /** Received more than once; for `js pubsub`, stored more than once. */
   duplicates: number
   /** Delivered again by the server. */
   redelivered: number
@@ -64,6 +65,7 @@ export type ClientReport = GroupMember &
     ended: number
     errorMessages: [message: string, count: number][]
     failure?: Described
+    record?: ClientRecord
   }
 
 /** An unfinished message counts less than 1. */
@@ -87,6 +89,8 @@ export class Tally {
   /** Start of the first counted message, and end of the last one. */
   started = 0
   ended = 0
+  /** For `js pubsub`: which messages were acknowledged or received. */
+  recorder: {toRecord(): ClientRecord} | undefined
   private errors = 0
   private readonly errorMessages = new Map<string, number>()
   private readonly counters: Float64Array
@@ -136,6 +140,7 @@ export class Tally {
       redelivered,
       errorMessages: [...this.errorMessages],
       latency: this.latencies.summary(latencyOf),
+      record: this.recorder?.toRecord(),
     }
   }
 }

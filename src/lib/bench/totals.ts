@@ -2,9 +2,11 @@ import {CliError, type Described, describeError, ExitCode} from '../base/errors.
 import {largest, smallest} from '../base/integers.ts'
 import {counted, duration, number} from '../output/human.ts'
 import {type GroupReport, worstLoad} from './client-group.ts'
-import {type BenchmarkPlan, kinds} from './kinds/index.ts'
+import {checkDelivery} from './delivery/check.ts'
+import {describeLostSequences} from './delivery/describe.ts'
+import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
-import {countExpectedMessages, getMeasuredClients} from './shares.ts'
+import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
 import {type ClientReport, mergeLatencies, type Totals} from './tally.ts'
 import type {WorkloadSetup} from './workload/workload.ts'
 
@@ -46,11 +48,8 @@ export function sumReports(reports: ClientReport[]): Totals {
 }
 
 /** Combines the reports of a run, without the clients of lost agents. */
-export function combineRun(
-  {kind, rate}: BenchmarkPlan,
-  reports: GroupReport[],
-  agents: AgentFacts[],
-) {
+export function combineRun(plan: BenchmarkPlan, reports: GroupReport[], agents: AgentFacts[]) {
+  const {kind, rate} = plan
   const hosts = new Map(
     agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
   )
@@ -58,17 +57,26 @@ export function combineRun(
   const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
   const publishers =
     kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
+  const checked = checkDelivery(clients, assignRoles(plan).length)
 
   return {
     ...sumReports(measured),
+    ...checked?.totals,
     wanted_rate: rate,
     publishers: publishers && sumReports(publishers),
     clients: clients.map((report): ClientResult => {
       const client = report.client + 1
-      return {client, role: report.role, agent: hosts.get(client), ...sumReports([report])}
+      const lost = checked?.lostByClient.get(report.client) ?? report.lost
+      return {client, role: report.role, agent: hosts.get(client), ...sumReports([report]), lost}
     }),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
+}
+
+/** False if the kind cannot detect loss, or a run ended before it was known that there is none. */
+export function isLossMeasured({plan, runs}: Pick<BenchmarkResult, 'plan' | 'runs'>): boolean {
+  const isConclusive = runs.every(({delivery}) => delivery?.conclusive ?? true)
+  return measuresLoss(plan) && (isConclusive || runs.some(({lost}) => lost > 0))
 }
 
 /** Utilization from which a thread is CPU-bound. */
@@ -148,7 +156,25 @@ export function findFailure(
   ending: EarlyEnd | undefined,
 ): CliError | undefined {
   const failure = explainFailure(result, ending)
-  return failure && new CliError(failure.message, {...failure, result})
+  const loss = describeLoss(result.runs)
+  if (loss === undefined) return failure && new CliError(failure.message, {...failure, result})
+
+  // Loss is reported whatever else went wrong.
+  const message = failure ? `${failure.message}; ${loss}` : loss
+  return new CliError(message, {hint: failure?.hint, exitCode: ExitCode.Partial, result})
+}
+
+/** Names the acknowledged messages that `js pubsub` has lost. */
+function describeLoss(runs: Run[]): string | undefined {
+  const losses = runs.flatMap(({lost, delivery}, i) => {
+    if (!delivery || lost === 0) return []
+
+    const where = runs.length > 1 ? ` in run ${i + 1}` : ''
+    const text = `${counted(lost, 'acknowledged message')} lost${where}`
+    const sequences = describeLostSequences(delivery)
+    return sequences ? `${text}: ${sequences}` : text
+  })
+  return losses.length > 0 ? losses.join('; ') : undefined
 }
 
 function explainFailure(
@@ -181,7 +207,9 @@ function explainFailure(
     return {
       message: `nothing happened for ${ending.idle} after ${number(done)}${of} messages`,
       exitCode: ExitCode.Timeout,
-      hint: 'check that there are --msgs messages, or increase --idle-timeout',
+      hint: runs.some(({delivery}) => delivery)
+        ? 'check that the stream has a leader, or increase --idle-timeout'
+        : 'check that there are --msgs messages, or increase --idle-timeout',
     }
   }
 
@@ -189,7 +217,7 @@ function explainFailure(
   const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
   const errors = sum(parts.map((part) => part.errors))
   const [worst] = parts.flatMap((part) => part.error_messages)
-  const missing = sum(runs.map((run) => run.lost))
+  const missing = sum(runs.map((run) => (run.delivery ? 0 : run.lost)))
   const faults = [
     ...(errors > 0 ? [`${counted(errors, 'message')} failed: ${worst!.message}`] : []),
     ...(missing > 0 ? [`${counted(missing, 'message')} lost`] : []),

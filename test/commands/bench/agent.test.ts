@@ -126,6 +126,7 @@ describe('two agents', () => {
     ['js ordered --stream READ --msgs 100', 300],
     ['js consume --stream READ --msgs 100', 100],
     ['js get batch --stream READ --msgs 100', 100],
+    ['js pubsub agents.both --create --stream BOTH --msgs 100 --subscribers 2', 200],
     ['kv put --bucket AGENTS --msgs 100', 100],
     ['kv get --bucket AGENTS --msgs 100', 100],
     ['object put --size 1k --bucket AGENTS --msgs 10', 10],

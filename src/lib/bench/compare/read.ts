@@ -135,6 +135,16 @@ const totals = {
   ),
 }
 
+const pauses = list(object(numbers(count, 'start', 'duration')))
+const delivery = object({
+  ...numbers(count, 'acknowledged', 'undelivered', 'unknown', 'unknown_delivered', 'out_of_order'),
+  lost_sequences: list(list(count, 2)),
+  lost_sequences_exact: truth,
+  conclusive: truth,
+  ack_pauses: pauses,
+  delivery_pauses: pauses,
+})
+
 const ROLES = ['publisher', 'subscriber', 'requester', 'responder', 'consumer', 'getter', 'putter']
 
 const environment = object({
@@ -186,6 +196,7 @@ const result = object({
       started: time,
       wanted_rate: optional(count),
       publishers: optional(object(totals)),
+      delivery: optional(delivery),
       clients: list(
         object({...totals, client: count, role: oneOf(...ROLES), agent: optional(text)}),
       ),

@@ -1,4 +1,4 @@
-import type {BenchmarkSettings} from '../plan.ts'
+import type {BenchmarkSettings, ClientRole} from '../plan.ts'
 import {jsConsume} from './js-consume.ts'
 import {jsFetch} from './js-fetch.ts'
 import {jsGetBatch} from './js-get-batch.ts'
@@ -8,6 +8,7 @@ import {jsPubAsync} from './js-pub-async.ts'
 import {jsPubAtomic} from './js-pub-atomic.ts'
 import {jsPubFast} from './js-pub-fast.ts'
 import {jsPubSync} from './js-pub-sync.ts'
+import {jsPubsub} from './js-pubsub.ts'
 import type {BenchmarkKind} from './kind.ts'
 import {kvGet} from './kv-get.ts'
 import {kvPut} from './kv-put.ts'
@@ -31,6 +32,7 @@ const all = {
   'js pub async': jsPubAsync,
   'js pub atomic': jsPubAtomic,
   'js pub fast': jsPubFast,
+  'js pubsub': jsPubsub,
   'js ordered': jsOrdered,
   'js consume': jsConsume,
   'js fetch': jsFetch,
@@ -55,3 +57,7 @@ export type BenchmarkPlan = {kind: BenchKindName} & BenchmarkSettings
 /** The plan decides, so that this also works for results that were saved without `loss_measured`. */
 export const measuresLoss = (plan: BenchmarkPlan): boolean =>
   kinds[plan.kind].measuresLoss?.(plan) ?? false
+
+/** The title of the publishers or subscribers of a kind that has both. */
+export const getGroupTitle = (kind: BenchKindName, role: ClientRole): string =>
+  `${kinds[kind].groupTitle ?? 'Core NATS'} ${role}`

@@ -24,6 +24,8 @@ type Clients = {
 export type BenchmarkKind<Has extends SettingName = never> = {
   /** Such as `Core NATS publisher`. */
   title: string
+  /** Precedes `publisher` and `subscriber` if a kind has both. The default is `Core NATS`. */
+  groupTitle?: string
   /** The clients. Their number is `--clients`. */
   clients: Clients
   /**

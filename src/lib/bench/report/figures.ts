@@ -1,8 +1,8 @@
 import {bytes, number} from '../../output/human.ts'
-import {measuresLoss} from '../kinds/index.ts'
+import {findLongestPause} from '../delivery/pauses.ts'
 import type {BenchmarkResult, Run} from '../result.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../tally.ts'
-import {spread} from '../totals.ts'
+import {isLossMeasured, spread} from '../totals.ts'
 
 /** Messages per second without the unit: `1,204,529`, `0.48`. */
 export const rate = (perSecond: number): string =>
@@ -48,7 +48,7 @@ type Definition = {
   unit: FigureUnit
   /** What a larger value means. */
   more?: 'better' | 'worse'
-  of: (totals: Totals) => number | undefined
+  of: (totals: Totals & Pick<Run, 'delivery'>) => number | undefined
   /** Combines the runs of a result; the default is the median. */
   over?: 'sum' | 'min' | 'max'
 }
@@ -64,6 +64,25 @@ const fault = (
   name: 'errors' | 'lost' | 'duplicates' | 'redelivered' | 'retries' | 'reconnects',
 ): Definition => ({head, unit: 'count', more: 'worse', of: (run) => run[name], over: 'sum'})
 
+const deliveryFault = (head: string, name: 'out_of_order' | 'unknown'): Definition => ({
+  head,
+  unit: 'count',
+  more: 'worse',
+  of: (run) => run.delivery?.[name],
+  over: 'sum',
+})
+
+const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Definition => ({
+  head,
+  unit: 'latency',
+  more: 'worse',
+  of({delivery}) {
+    const longest = findLongestPause(delivery?.[name] ?? [])
+    return longest && longest.duration * 1000
+  },
+  over: 'max',
+})
+
 /** The figures of a result that can be compared and asserted. */
 export const FIGURES = {
   rate: {head: 'Messages/s', unit: 'rate', more: 'better', of: (run) => run.rate},
@@ -76,6 +95,10 @@ export const FIGURES = {
   redelivered: fault('Redelivered', 'redelivered'),
   retries: fault('Retries', 'retries'),
   reconnects: fault('Reconnects', 'reconnects'),
+  out_of_order: deliveryFault('Out of Order', 'out_of_order'),
+  unknown: deliveryFault('Unknown Outcome', 'unknown'),
+  ack_pause: longestPause('Ack Pause', 'ack_pauses'),
+  delivery_pause: longestPause('Delivery Pause', 'delivery_pauses'),
   min: time('Min', 'min', 'min'),
   mean: time('Mean', 'mean'),
   p50: time('P50', 'p50'),
@@ -94,9 +117,9 @@ export type Figure = {value: number; runs: number[]}
 
 export const NOT_MEASURED = 'not measured'
 
-/** Whether a result has a 0 for the figure only because its kind does not measure it. */
-export const isUnmeasured = ({plan}: BenchmarkResult, name: FigureName): boolean =>
-  name === 'lost' && !measuresLoss(plan)
+/** Whether a result has a 0 for the figure only because it was not measured. */
+export const isUnmeasured = (result: BenchmarkResult, name: FigureName): boolean =>
+  name === 'lost' && !isLossMeasured(result)
 
 /** The figure over all runs of a result; undefined if it was not measured. */
 export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figure | undefined {

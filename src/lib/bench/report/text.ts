@@ -4,11 +4,12 @@ import {type Bar, renderLogBars} from '../../output/plot.ts'
 import {type Row, renderRecord} from '../../output/record.ts'
 import {join, perScreen, type Span, styled, type Text} from '../../output/sanitize.ts'
 import {type Cell, renderTable} from '../../output/table.ts'
-import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
+import {type BenchmarkPlan, getGroupTitle, kinds} from '../kinds/index.ts'
 import type {ClientRole} from '../plan.ts'
 import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result.ts'
 import type {LatencyStats, Totals} from '../tally.ts'
 import {spread, sum} from '../totals.ts'
+import {listDeliveryRows} from './delivery.ts'
 import {
   createPercentileReader,
   figure,
@@ -41,17 +42,20 @@ export function renderResult(result: BenchmarkResult): Text {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
   }
 
-  const unmeasured: Row[] = isUnmeasured(result, 'lost') ? [['Lost', NOT_MEASURED]] : []
+  const isShownBelow = run.delivery !== undefined
+  const unmeasured: Row[] =
+    isUnmeasured(result, 'lost') && !isShownBelow ? [['Lost', NOT_MEASURED]] : []
   for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [
       ...(i === 0 ? targetRows(result.plan, run, totals) : []),
       ...unmeasured,
-      ...faultRows(totals),
+      ...faultRows(isShownBelow ? {...totals, lost: 0, duplicates: 0, redelivered: 0} : totals),
     ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
 
+  if (isShownBelow) parts.push(`${renderRecord('Delivery', [{rows: listDeliveryRows(run)}])}\n`)
   if (run.latency) parts.push(join([renderDistribution(run.latency), ''], '\n'))
   if (result.runs.length > 1) parts.push(join([renderRuns(result), ''], '\n'))
   return join(parts, '\n')
@@ -89,7 +93,16 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
 
 function renderRuns(result: BenchmarkResult): Text {
   const {runs} = result
-  const columns = selectColumns(runs, ['rate', 'p50', 'p99', 'p999', 'errors', 'lost'])
+  const columns = selectColumns(runs, [
+    'rate',
+    'p50',
+    'p99',
+    'p999',
+    'errors',
+    'lost',
+    'ack_pause',
+    'delivery_pause',
+  ])
   const rows = runs.map((run, i): Cell[] => [
     i + 1,
     ...columns.map((name) => formatCell(name, figure(name).of(run))),
@@ -116,7 +129,7 @@ export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
   if (!run.publishers) return [{title, role: clients.role, totals: run, clients: run.clients}]
 
   const group = (of: ClientRole, totals: Totals): Group => ({
-    title: `Core NATS ${of}`,
+    title: getGroupTitle(kind, of),
     role: of,
     totals,
     clients: run.clients.filter((client) => client.role === of),

@@ -55,13 +55,13 @@ export async function setUpOwnConsumer(
     facts: {consumer: {...config, name}},
     async beforeRun() {
       if (!isNew) {
-        await remove(context, stream, name)
-        await create(context, stream, name, config)
+        await removeConsumer(context, stream, name)
+        await createConsumer(context, stream, name, config)
       }
       isNew = false
     },
     async close() {
-      await remove(context, stream, name)
+      await removeConsumer(context, stream, name)
       subscription.unsubscribe()
     },
   }
@@ -80,9 +80,9 @@ async function createUnused(
     if (found && (await isInUse(api, found))) continue
 
     // A benchmark that was killed left it behind.
-    if (found) await remove(context, stream, name)
+    if (found) await removeConsumer(context, stream, name)
     try {
-      await create(context, stream, name, config)
+      await createConsumer(context, stream, name, config)
       return name
     } catch (error) {
       // Another benchmark created it in the meantime.
@@ -110,7 +110,7 @@ async function isInUse(
   }
 }
 
-async function create(
+export async function createConsumer(
   {api, announcement}: SetupContext,
   stream: string,
   name: string,
@@ -128,10 +128,10 @@ async function create(
   }
 }
 
-const remove = ({api, announcement}: SetupContext, stream: string, name: string) =>
+export const removeConsumer = ({api, announcement}: SetupContext, stream: string, name: string) =>
   ifFound(deleteConsumer(api, stream, name, announcement))
 
-function createConsumerConfig({
+export function createConsumerConfig({
   consumer,
   clients,
   batch = 1,

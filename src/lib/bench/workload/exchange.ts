@@ -25,7 +25,11 @@ export type ReplyVerdict = number | 'again' | Error
 export type Dialogue = {
   /** Returns the operations of `count` messages, from number `first` of the benchmark. */
   make(first: number, count: number): Buffer
-  judge(frame: Frame): ReplyVerdict
+  /**
+   * @param index of the message in the run, from 0
+   * @param now when the answer arrived
+   */
+  judge(frame: Frame, index: number, now: number): ReplyVerdict
   /** Bytes of a message. */
   bytes: number
 }
@@ -105,6 +109,11 @@ export class Exchange implements Receiver<void> {
         ? (first) => frames.fill(block, first, 1)
         : (first, count) => frames.make(first, count)
     return {make, bytes}
+  }
+
+  /** When the latency of an unanswered message started. */
+  getStartTime(index: number): number {
+    return this.inFlight.begunAt(index)
   }
 
   async run(run: ClientRun, dialogue: Dialogue): Promise<void> {
@@ -199,7 +208,7 @@ export class Exchange implements Receiver<void> {
     if (this.answers === 0) this.chunkTime = clock()
     this.answers++
 
-    const verdict = this.dialogue.judge(frame)
+    const verdict = this.dialogue.judge(frame, index, this.chunkTime)
     if (verdict === 'again') {
       if (options.needsResponder && !this.hasAnswer) client.fail(noRespondersError())
       inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)

@@ -112,6 +112,11 @@ export type WorkloadSetup = {
   where?: string
   /** Called before each run and the warm-up. */
   beforeRun?(): Promise<void>
+  /**
+   * Called while a measured client makes no progress. A NotFoundError ends the run; after other
+   * errors it is called again.
+   */
+  repair?(): Promise<void>
   close?(): Promise<void>
 }
 

@@ -66,7 +66,7 @@ ${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
 }
 
 /** The marks of the horizontal axis, without labels that would overlap. */
-function columns({ticks}: ChartAxis, left: Scale, bottom: number, right: number): Markup[] {
+export function columns({ticks}: ChartAxis, left: Scale, bottom: number, right: number): Markup[] {
   let end = -Infinity
   return ticks.flatMap(({value, label}) => {
     const at = left(value)

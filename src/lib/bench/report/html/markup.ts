@@ -82,6 +82,7 @@ svg text{font:12px system-ui,-apple-system,"Segoe UI",Roboto,Ubuntu,"DejaVu Sans
 .grid{stroke:var(--grid)}.mark{stroke:var(--line)}
 .line{fill:none;stroke:currentColor;stroke-width:2.2;stroke-linejoin:round;stroke-linecap:round}
 .line.faint{stroke-width:1.2;opacity:.42}.line.dashed{stroke-dasharray:6 5}
+.lane{fill:var(--grid)}.pause{fill:currentColor}
 .area{fill:currentColor;opacity:.1;stroke:none}
 .goal{stroke:var(--soft);stroke-dasharray:4 4}text.goal{stroke:none}
 .dot{fill:currentColor;stroke:var(--card);stroke-width:1.5}

@@ -5,6 +5,7 @@ import type {BenchmarkResult} from '../../result.ts'
 import type {LabelledResult} from '../figures.ts'
 import {COLORS} from './chart.ts'
 import {latencyChart, rateChart, type Shown} from './charts.ts'
+import {deliveryCard} from './delivery.ts'
 import {html, type Markup, STYLE} from './markup.ts'
 import {
   clientTable,
@@ -44,7 +45,7 @@ export function toHtml(entries: LabelledResult[], warnings?: string[]): string {
 <header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${only && facts(only)}</header>
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${only ? headline(only) : resultsCard(shown)}
-${charts(shown)}
+${deliveryCard(shown)}${charts(shown)}
 ${shown.map((entry) => details(entry, results.length > 1))}
 <footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>

@@ -27,12 +27,15 @@ const FAULTS: FigureName[] = [
   'lost',
   'duplicates',
   'redelivered',
+  'out_of_order',
+  'unknown',
   'retries',
   'reconnects',
 ]
 const COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
   ...(['errors', 'lost', 'duplicates', 'redelivered'] as const),
+  ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
 ]
 const CLIENT_COLUMNS: FigureName[] = [
   ...([
@@ -219,8 +222,10 @@ function faultTile(result: BenchmarkResult): Markup {
     [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
   if (!first) return tile(title, 'none', '', describe(['no retries or reconnects']))
 
-  const more = describe(others.map(({name, count}) => `${number(count)} ${name}`))
-  return tile(title, number(first.count), first.name, more, '', 'bad')
+  const more = describe(
+    others.map(({name, count}) => `${number(count)} ${name.replaceAll('_', ' ')}`),
+  )
+  return tile(title, number(first.count), first.name.replaceAll('_', ' '), more, '', 'bad')
 }
 
 /** A row. The first cell is its head. */

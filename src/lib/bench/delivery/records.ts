@@ -1,0 +1,183 @@
+// What the clients of `js pubsub` remember about their messages. A message is identified by its
+// publisher and its number, not by its sequence: a stream that loses its data uses sequences again.
+// Each such restart of the sequences begins a new generation.
+import {type Pause, PauseRecorder} from './pauses.ts'
+import {type NumberRange, RangeSet} from './ranges.ts'
+
+/** Where the stream stored some messages of a publisher. */
+export type Segment = {
+  numbers: NumberRange
+  sequences: NumberRange
+  generation: number
+  /** Whether both ranges match one to one. Otherwise they are only bounds. */
+  isExact: boolean
+}
+
+export type PublisherRecord = {
+  role: 'publisher'
+  acknowledged: NumberRange[]
+  /** Sent, but neither acknowledged nor refused. */
+  unknown: NumberRange[]
+  segments: Segment[]
+  pauses: Pause[]
+}
+
+export type SubscriberRecord = {
+  role: 'subscriber'
+  received: [publisher: number, numbers: NumberRange[]][]
+  /** The delivered sequences of each generation. */
+  sequences: NumberRange[][]
+  outOfOrder: number
+  /** Whether the server confirmed that it has nothing more to deliver. */
+  isDrained: boolean
+  pauses: Pause[]
+}
+
+export type ClientRecord = PublisherRecord | SubscriberRecord
+
+/** The messages of several publishers alternate in the stream, and each turn is a segment. */
+const MAX_SEGMENTS = 1024
+/** Each message on another subject of the stream leaves a gap in the delivered sequences. */
+const MAX_SEQUENCE_RANGES = 50_000
+
+export class PublisherRecorder {
+  readonly pauses: PauseRecorder
+  /** The number of messages that were sent at least once. */
+  sent = 0
+  private readonly acknowledged = new RangeSet()
+  private readonly refused = new RangeSet()
+  private segments: Segment[] = []
+  private generation = 0
+  private sequence = 0
+
+  constructor(rate?: number) {
+    this.pauses = new PauseRecorder(rate)
+  }
+
+  /** @param isDuplicate whether the sequence is that of an earlier attempt */
+  acknowledge(number: number, sequence: number, isDuplicate = false): void {
+    const {segments} = this
+    this.acknowledged.add(number)
+    if (!isDuplicate) {
+      if (sequence <= this.sequence) this.generation++
+      this.sequence = sequence
+    }
+
+    const last = segments[segments.length - 1]
+    if (last?.isExact && last.numbers[1] + 1 === number && last.sequences[1] + 1 === sequence) {
+      last.numbers[1] = number
+      last.sequences[1] = sequence
+      return
+    }
+
+    if (segments.length >= MAX_SEGMENTS) this.segments = joinPairs(segments)
+    this.segments.push({
+      numbers: [number, number],
+      sequences: [sequence, sequence],
+      generation: this.generation,
+      isExact: true,
+    })
+  }
+
+  refuse(number: number): void {
+    this.refused.add(number)
+  }
+
+  toRecord(): PublisherRecord {
+    const {acknowledged, refused, segments, sent} = this
+    return {
+      role: 'publisher',
+      acknowledged: acknowledged.ranges,
+      unknown: acknowledged.findMissing([0, sent - 1]).flatMap((gap) => refused.findMissing(gap)),
+      segments,
+      pauses: this.pauses.pauses,
+    }
+  }
+}
+
+const cover = (a: NumberRange, b: NumberRange): NumberRange => [
+  Math.min(a[0], b[0]),
+  Math.max(a[1], b[1]),
+]
+
+/** Halves the number of segments. The gaps that subscribers see make up for the lost precision. */
+function joinPairs(segments: Segment[]): Segment[] {
+  const joined: Segment[] = []
+  for (const [i, segment] of segments.entries()) {
+    const previous = joined.at(-1)
+    if (i % 2 === 0 || previous?.generation !== segment.generation) {
+      joined.push(segment)
+      continue
+    }
+
+    previous.numbers = cover(previous.numbers, segment.numbers)
+    previous.sequences = cover(previous.sequences, segment.sequences)
+    previous.isExact = false
+  }
+  return joined
+}
+
+/** `time` is when the stream stored the message. */
+type Delivered = {sequence: number | bigint; deliveries: number; time: number}
+
+export class SubscriberRecorder {
+  readonly pauses: PauseRecorder
+  isDrained = false
+  private readonly received = new Map<number, RangeSet>()
+  private sequences = new RangeSet()
+  private readonly generations = [this.sequences]
+  private latestTime = 0
+  private outOfOrder = 0
+
+  constructor(rate?: number) {
+    this.pauses = new PauseRecorder(rate)
+  }
+
+  get highestSequence(): number {
+    return this.sequences.highest
+  }
+
+  /** Returns false if the same stored message was delivered before. */
+  addDelivery({sequence, deliveries, time}: Delivered): boolean {
+    if (time > this.latestTime) {
+      this.latestTime = time
+      if (deliveries === 1 && sequence <= this.sequences.highest) {
+        this.sequences = new RangeSet()
+        this.generations.push(this.sequences)
+      }
+    }
+
+    const {sequences} = this
+    if (sequences.ranges.length > MAX_SEQUENCE_RANGES) {
+      const older = sequences.ranges.slice(0, MAX_SEQUENCE_RANGES / 2)
+      sequences.addRange(...older.reduce(cover))
+    }
+
+    return sequences.add(Number(sequence))
+  }
+
+  /** Returns false if the message was received before. */
+  addMessage(publisher: number, number: number): boolean {
+    let numbers = this.received.get(publisher)
+    if (!numbers) {
+      numbers = new RangeSet()
+      this.received.set(publisher, numbers)
+    }
+
+    const isLate = number < numbers.highest
+    const isNew = numbers.add(number)
+    if (isNew && isLate) this.outOfOrder++
+    return isNew
+  }
+
+  toRecord(): SubscriberRecord {
+    return {
+      role: 'subscriber',
+      received: [...this.received].map(([publisher, {ranges}]) => [publisher, ranges]),
+      sequences: this.generations.map(({ranges}) => ranges),
+      outOfOrder: this.outOfOrder,
+      isDrained: this.isDrained,
+      pauses: this.pauses.pauses,
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import {
+  batch,
+  createBenchFlags,
+  MAX_CLIENTS,
+  number,
+  publishToStream,
+  subjectArg,
+} from '../flags.ts'
+import {STAMP_BYTES} from '../plan.ts'
+import {type BenchmarkKind, FROM_START} from './kind.ts'
+import {getBatchSize, getMessageCount, planStream} from './settings.ts'
+
+const MESSAGES = 10_000
+const RATE = 1000
+
+// Latencies and pauses are measured against a schedule, which --sleep does not have.
+const {sleep: _, ...publishOnSchedule} = publishToStream
+
+export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
+  title: 'JetStream publisher and subscriber',
+  groupTitle: 'JetStream',
+  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish'},
+  subscribers: {role: 'subscriber', share: 'each', latencyOf: 'delivery'},
+  timed: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
+  args: subjectArg('Subject to publish to, which the stream stores'),
+  flags: createBenchFlags(
+    {
+      ...publishOnSchedule,
+      ...batch(
+        'Maximum unacknowledged messages of a publisher, and requested ones of a subscriber',
+      ),
+      subscribers: number(
+        'a number of subscribers',
+        'Number of subscribers; each has its own consumer and expects all messages',
+        MAX_CLIENTS,
+      ),
+    },
+    {msgs: String(MESSAGES), throughput: String(RATE)},
+  ),
+  settings: (options) => ({
+    messages: getMessageCount(options, MESSAGES),
+    rate: (options.throughput ?? RATE) || undefined,
+    stream: planStream(options),
+    batch: getBatchSize(options),
+  }),
+  measuresLoss: () => true,
+  minSize: () => STAMP_BYTES,
+  setUp: async (context) => (await import('../setup/pubsub.ts')).setUpPubsub(context),
+  facts: ['consumer'],
+  workload: async (options) => (await import('../workload/js-pubsub.ts')).storeOrConsume(options),
+}
