@@ -1,5 +1,6 @@
 // The cases of `npm run bench:bench`: each kind of `nats bench`, and the bare loop for the same
 // work.
+import {setTimeout as sleep} from 'node:timers/promises'
 import {api, bare, makeStream, measured, nats, subscribed} from './bench-lab.mjs'
 
 const STREAM = 'benchstream'
@@ -103,6 +104,34 @@ async function fill(storage) {
   await bare('js-fast', SUBJECT, STORED, SIZE, 1000).ended
 }
 
+/** `js pubsub`. In place of a bare loop, `js pub async` and `js consume` run side by side. */
+function storeAndConsume(storage, messages) {
+  async function sideBySide() {
+    const consumer = nats('js', 'consume', ...of(messages))
+    const isWaiting = async () => (await api(`CONSUMER.INFO.${STREAM}.nats-bench`)).num_waiting > 0
+    while (consumer.exitCode === null && !(await isWaiting())) await sleep(20)
+    const publisher = nats('js', 'pub', 'async', SUBJECT, ...of(messages, SIZE))
+    const [consumed, published] = await Promise.all([
+      measured(consumer, [publisher]),
+      measured(publisher),
+    ])
+
+    // Timed like `js pubsub`: from the start of the publisher to the last delivery.
+    const [read] = consumed.result.runs
+    const [stored] = published.result.runs
+    const waited = (Date.parse(stored.started) - Date.parse(read.started)) / 1000
+    return {...consumed, rate: read.messages / (read.seconds - Math.max(0, waited))}
+  }
+
+  return {
+    name: `js pubsub, ${storage}`,
+    before: () => makeStream(STREAM, SUBJECT, storage),
+    nats: () => measured(nats('js', 'pubsub', SUBJECT, '--rate', 0, ...of(messages, SIZE))),
+    bare: sideBySide,
+    ratio: 0.9,
+  }
+}
+
 const KV = `KV_${BUCKET}`
 const keys = 60_000
 async function fillBucket() {
@@ -132,6 +161,7 @@ export const cases = [
     toStream('fast', storage, 2_000_000, (count) => ['js-fast', SUBJECT, count, SIZE], {
       reference: 710_000,
     }),
+    storeAndConsume(storage, 1_000_000),
     fromStream('ordered', storage, STORED, (count) => ['ordered', STREAM, count], {
       rate: 600_000,
       reference: 640_000,

@@ -696,6 +696,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['a', '--stream', STREAM, ...FAULT]],
   ],
   'bench:js:pub:sync': [[['a', '--stream', SLY]], [['a', '--purge', '--stream', STREAM, ...FAULT]]],
+  'bench:js:pubsub': [[['a', '--stream', SLY]], [['a', '--stream', STREAM, ...FAULT]]],
   'bench:latency': [[[`b.${SLY}`, '--request', '--msgs', '1']], [['a', '--payload', SLY]]],
   'bench:pub': [
     [[`b.${SLY}`, '--msgs', '1', '-H', `a:${SLY}`]],

@@ -10,7 +10,6 @@ import {startCluster, startServer} from '../../support/servers/server.ts'
 const server = await startServer({jetstream: true})
 const {nats} = server
 const client = await connectTo(server.url)
-const RECONNECT = {reconnect: true, maxReconnectAttempts: -1, reconnectTimeWait: 50}
 let streams = 0
 
 /** A new stream name, and the command line that creates it. */
@@ -68,16 +67,23 @@ describe('reports no loss', () => {
     expect(await listConsumers(client, stream)).toEqual([])
   })
 
-  test.each(['oldest', 'newest'] as const)('in a used stream of the %s server', async (version) => {
-    const own = await startServer({jetstream: true, version})
-    await bench(own.nats, 'js pubsub used --create --msgs 50')
-    const {run, code} = await bench(own.nats, 'js pubsub used --msgs 70')
-    expect({code, messages: run.messages, lost: run.lost}).toEqual({code: 0, messages: 70, lost: 0})
-  })
+  test.each(['2.9', '2.10', 'newest'] as const)(
+    'in a used stream of server %s',
+    async (version) => {
+      const own = await startServer({jetstream: true, version})
+      await bench(own.nats, 'js pubsub used --create --msgs 50')
+      const {run, code} = await bench(own.nats, 'js pubsub used --msgs 70')
+      expect({code, messages: run.messages, lost: run.lost}).toEqual({
+        code: 0,
+        messages: 70,
+        lost: 0,
+      })
+    },
+  )
 
   test('with three replicas while leaders are killed', {timeout: 180_000}, async () => {
     const cluster = await startCluster(3)
-    const watcher = await connectTo(cluster.url, {...RECONNECT, servers: cluster.url.split(',')})
+    const watcher = await connectTo(cluster.url)
     const running = cluster.nats.start(
       'bench js pubsub x --create --replicas 3 --dedup --rate 200 --duration 10m --clients 2 --idle-timeout 60s --json',
     )
@@ -95,7 +101,9 @@ describe('reports no loss', () => {
         const group = (await ask(subject))?.cluster
         leader = cluster.find(({name}) => name === group?.leader)
         before = await lastSequence(watcher, 'benchstream')
-        return !!leader && before > 0 && group.replicas.every((one: any) => one.current)
+        return (
+          !!leader && before > 0 && group.replicas.every((one: {current: boolean}) => one.current)
+        )
       })
 
       await leader?.kill()

@@ -22,11 +22,11 @@ const MAX_SEQUENCE = 2 ** 52
 export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
   const {plan, api, warn} = context
   const stream = plan.stream.name
-  const setup = await setUpStream(context)
-  const info = await streamInfo(api, stream)
-  checkStream(info)
+  const existing = await ifFound(streamInfo(api, stream))
+  if (existing) checkStream(existing)
 
-  const common = planConsumers(context, info)
+  const setup = await setUpStream(context)
+  const common = planConsumers(context, await streamInfo(api, stream))
   const consumers = assignRoles(plan as BenchmarkPlan).flatMap((role, client) =>
     role === 'subscriber' ? [getSubscriberConsumer(common, client)] : [],
   )

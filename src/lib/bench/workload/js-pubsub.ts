@@ -58,7 +58,7 @@ function storeNumbered(options: WorkloadOptions<'batch'>): Workload {
       const isUnanswered = recorder
         .toRecord()
         .unknown.some(([, last]) => last + 1 === recorder.sent)
-      if (isUnanswered) recorder.pauses.record(clock() - run.tally.started)
+      if (isUnanswered || !client.isConnected) recorder.pauses.record(clock() - run.tally.started)
     },
   }
 }
