@@ -126,7 +126,6 @@ describe('two agents', () => {
     ['js ordered --stream READ --msgs 100', 300],
     ['js consume --stream READ --msgs 100', 100],
     ['js get batch --stream READ --msgs 100', 100],
-    ['js pubsub agents.both --create --stream BOTH --msgs 100 --subscribers 2', 200],
     ['kv put --bucket AGENTS --msgs 100', 100],
     ['kv get --bucket AGENTS --msgs 100', 100],
     ['object put --size 1k --bucket AGENTS --msgs 10', 10],
@@ -135,6 +134,14 @@ describe('two agents', () => {
     const {runs} = await bench(`${words} --clients 3 --agents a1,a2`)
     for (const run of runs) expect(run).toMatchObject({messages, errors: 0, lost: 0, duplicates: 0})
     expect(runs[0]!.clients.map(({agent}) => agent)).toEqual(['a1', 'a2', 'a1'])
+  })
+
+  test('compare the acknowledged and delivered messages of js pubsub', async () => {
+    const words = 'js pubsub agents.both --create --stream BOTH --msgs 100 --agents a1,a2'
+    const {runs} = await bench(words)
+    expect(runs).toMatchObject([
+      {messages: 100, lost: 0, delivery: {acknowledged: 100, conclusive: true}},
+    ])
   })
 
   test('can read a stream with fewer messages than clients', async () => {
