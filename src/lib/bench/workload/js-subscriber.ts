@@ -124,8 +124,9 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const info = await consumerInfo(client.api, plan.stream.name, this.consumer)
     const isIdle = Number(info.num_pending) === 0 && Number(info.num_ack_pending) === 0
     if (end === 0) return isIdle
-    if (this.recorder.highestSequence < end)
+    if (this.recorder.highestSequence < end) {
       return isIdle && (info.delivered?.stream_seq ?? 0) >= end
+    }
     return isIdle || (info.ack_floor?.stream_seq ?? 0) >= end
   }
 
