@@ -70,11 +70,15 @@ export type StreamPlan = {
 /** The consumer that a benchmark creates and deletes. */
 export const OWN_CONSUMER = 'nats-bench'
 
-/** The consumer of a subscriber of `js pubsub`, from what all of them have in common. */
+/**
+ * The consumer of a subscriber of `js pubsub`, from what all of them have in common. Subscribers
+ * have consecutive client numbers, so each gets another name.
+ */
 export const getSubscriberConsumer = <Config extends {name?: string}>(
+  {subscribers = 1}: BenchmarkSettings,
   common: Config,
   client: number,
-) => ({...common, name: `${common.name}-${client + 1}`})
+) => ({...common, name: `${common.name}-${(client % subscribers) + 1}`})
 
 /** The subjects that the publishers of a stream use. */
 export const getStoredSubjects = ({subject, subjects}: SettingsWith<'subject'>): string =>

@@ -3,9 +3,7 @@ import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
 import {ifFound} from '../../jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../jetstream/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
-import type {BenchmarkPlan} from '../kinds/index.ts'
 import {getStoredSubjects, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
-import {assignRoles} from '../shares.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
@@ -27,8 +25,8 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
 
   const setup = await setUpStream(context)
   const common = planConsumers(context, await streamInfo(api, stream))
-  const consumers = assignRoles(plan as BenchmarkPlan).flatMap((role, client) =>
-    role === 'subscriber' ? [getSubscriberConsumer(common, client)] : [],
+  const consumers = Array.from({length: plan.subscribers ?? 1}, (_, client) =>
+    getSubscriberConsumer(plan, common, client),
   )
 
   // The result must be reported even if the server is gone.

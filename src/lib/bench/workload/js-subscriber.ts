@@ -46,8 +46,8 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private bytes = 0
 
   constructor(options: StreamSubscriberOptions) {
-    const {client, facts, member} = options
-    const consumer = getSubscriberConsumer(facts.consumer!, member.client)
+    const {plan, client, facts, member} = options
+    const consumer = getSubscriberConsumer(plan, facts.consumer!, member.client)
     this.options = options
     this.consumer = consumer.name
     this.inbox = new PullInbox({...options, facts: {consumer}}, this)
