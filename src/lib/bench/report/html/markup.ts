@@ -69,7 +69,8 @@ p{margin:0}
 .tile{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px 13px}
 .tile .name{color:var(--soft);font-size:13px}
 .tile .number{font-size:27px;line-height:1.25;font-weight:680;letter-spacing:-.02em;font-variant-numeric:tabular-nums;white-space:nowrap}
-.tile .number small{font-size:15px;font-weight:550;letter-spacing:0;color:var(--soft);margin-left:3px}
+.tile .number.bad{white-space:normal}
+.tile .number small{display:inline-block;font-size:15px;font-weight:550;letter-spacing:0;color:var(--soft);margin-left:3px}
 .tile .more{color:var(--soft);font-size:12.5px;font-variant-numeric:tabular-nums}
 .tile.main{grid-column:span 2;border-left:4px solid var(--c0)}
 .tile.main .number{font-size:34px}
