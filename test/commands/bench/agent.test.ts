@@ -136,6 +136,14 @@ describe('two agents', () => {
     expect(runs[0]!.clients.map(({agent}) => agent)).toEqual(['a1', 'a2', 'a1'])
   })
 
+  test('compare the acknowledged and delivered messages of js pubsub', async () => {
+    const words = 'js pubsub agents.both --create --stream BOTH --msgs 100 --agents a1,a2'
+    const {runs} = await bench(words)
+    expect(runs).toMatchObject([
+      {messages: 100, lost: 0, delivery: {acknowledged: 100, conclusive: true}},
+    ])
+  })
+
   test('can read a stream with fewer messages than clients', async () => {
     const client = await connectTo(url)
     await client.createStream('FEW')
