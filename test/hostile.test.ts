@@ -730,6 +730,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[STREAM, `X${EVIL}`, '--pull', '--defaults']],
   ],
   'consumer:cluster:balance': [[[STREAM, ...LIAR]]],
+  'consumer:cluster:evacuate': [[[STREAM, CONSUMER, SLY]]],
   'consumer:cluster:step-down': [[[STREAM, CONSUMER]]],
   'consumer:copy': [[[STREAM, CONSUMER, `COPY${SLY}`]]],
   'consumer:edit': [[[STREAM, CONSUMER, '--description', `new${EVIL}`, '--dry-run']]],
@@ -1008,6 +1009,8 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[`X${EVIL}`]],
   ],
   'stream:cluster:balance': [[[...LIAR]]],
+  'stream:cluster:cancel-move': [[[STREAM]]],
+  'stream:cluster:evacuate': [[[STREAM, SLY, ...LIAR]]],
   'stream:cluster:peer-remove': [
     [[STREAM, SLY, ...LIAR], {keys: [[/Really/, 'n\r']]}],
     [[STREAM, ...LIAR], {keys: [[/Select a Peer/, '\r']]}],

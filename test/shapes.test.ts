@@ -434,7 +434,7 @@ async function openWorlds() {
       return stdout || JSON.stringify(stderr)
     }
 
-    if (line.startsWith('nats auth ')) {
+    if (/^nats (auth|jwt) /.test(line)) {
       cpSync(auth.home, home, {recursive: true})
       return execute(auth.server.url)
     }

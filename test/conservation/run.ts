@@ -50,7 +50,7 @@ const IDLE_MS = 300
 
 /** Topics whose behaviour does not depend on streams. */
 const WITHOUT_STREAMS =
-  /^nats (auth|context|plugins|errors|schema|service|completion|cheat|account tls|rtt|server check credential)\b/
+  /^nats (auth|jwt|context|plugins|errors|schema|service|completion|cheat|account tls|rtt|server check credential)\b/
 
 export const usesStreams = ({text}: Line): boolean =>
   !WITHOUT_STREAMS.test(text) && !SYSTEM.test(`${text} `)

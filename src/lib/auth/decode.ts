@@ -39,7 +39,7 @@ const SHOWN: {[type in Type]: string[]} = {
 const ALWAYS_SHOWN = ['type', 'version', 'tags', 'issuer_account']
 
 /** The other fields of `nats` depend on its type. */
-type AnyClaims = Claims<{[field: string]: unknown}>
+type AnyClaims = Omit<Claims, 'nats'> & {nats: {[field: string]: unknown}}
 
 /** An authorization request has the login of the client in these fields. */
 const SECRET_FIELDS = ['pass', 'auth_token']

@@ -80,8 +80,16 @@ export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 /** A duration in milliseconds. */
 export const duration = valueFlag('DURATION', A_DURATION, upTo(Infinity, parseDuration))
 
-/** Also below 0, for commands that refuse this with a message of their own. */
-export const signedDuration = valueFlag('DURATION', A_DURATION, parseDuration)
+/** Refuses 0 and less with the words of the Go client. */
+export const positiveDuration = custom<number>({
+  helpValue: 'DURATION',
+  async parse(input, _context, {name}) {
+    const value = parseDuration(input)
+    if (value === undefined) throw unreadable(`--${name}`, input, A_DURATION)
+    if (value <= 0) throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
+    return value
+  },
+})
 
 /** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
 export const bytes = valueFlag(

@@ -7,7 +7,7 @@ import {
   Flags,
   type Given,
   header,
-  signedDuration,
+  positiveDuration,
   text,
   valueFlag,
 } from '../flags/flags.ts'
@@ -26,10 +26,10 @@ import {goDuration} from '../output/human.ts'
  */
 const scheduleFlags = {
   'schedule-at': text('TIME', 'Have the stream publish the message at this time'),
-  'schedule-after': signedDuration({
+  'schedule-after': positiveDuration({
     summary: 'Have the stream publish the message after this time',
   }),
-  'schedule-every': signedDuration({
+  'schedule-every': positiveDuration({
     summary: 'Have the stream publish the message at this interval (server 2.14 or newer)',
   }),
   'schedule-cron': text(
@@ -41,27 +41,19 @@ const scheduleFlags = {
     'SUBJECT',
     'Publish the last message of this subject in place of the body',
   ),
-  'schedule-ttl': signedDuration({summary: 'Maximum age of the published message'}),
+  'schedule-ttl': positiveDuration({summary: 'Maximum age of the published message'}),
 }
 
 type ScheduleFlags = Given<typeof scheduleFlags>
 
 const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
 const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
-const DURATIONS = ['schedule-after', 'schedule-every', 'schedule-ttl'] as const
 
 const isScheduled = (flags: ScheduleFlags): boolean =>
   NAMES.some((name) => flags[name] !== undefined)
 
 /** @param given headers of -H, which can replace flags */
 function checkSchedule(flags: ScheduleFlags, given: HeaderList): void {
-  for (const name of DURATIONS) {
-    const value = flags[name]
-    if (value !== undefined && value <= 0) {
-      throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
-    }
-  }
-
   // The text of the Go client, which scripts may match.
   if (
     flags['schedule-every'] !== undefined &&
