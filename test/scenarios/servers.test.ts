@@ -101,6 +101,8 @@ testScenarios([
     name: 'a server is killed',
     async begin(setup) {
       await createStreams(setup)
+      // The next leader will never have seen N3. This fails if N3 is the leader already.
+      await setup.app('stream cluster step-down ORDERS --preferred N3')
       await setup.servers[2]!.kill()
     },
     reports: {

@@ -223,10 +223,16 @@ export const MAX_LAG = 1000
 const RECENTLY = 2e9
 
 /** The members that are down. Servers take minutes to call one offline that was killed. */
-export const listOfflinePeers = (cluster: ClusterInfo | null | undefined): PeerInfo[] =>
-  listPeers(cluster).filter(
-    (peer) => peer.offline || (cluster?.leader && !peer.pending && isSilent(peer)),
+export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
+  const {leader, leader_since: since, desired} = cluster ?? {}
+  // A leader that was elected after a member failed has never seen it.
+  const hasSeenAll = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
+  const isMissing = (peer: PeerInfo) =>
+    isSilent(peer) || (hasSeenAll && !peer.current && !wasSeen(peer))
+  return listPeers(cluster).filter(
+    (peer) => peer.offline || (leader && !peer.pending && isMissing(peer)),
   )
+}
 
 /** `n2, n3 are down` */
 export const describeDown = (servers: string[]): string =>

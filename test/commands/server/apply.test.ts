@@ -85,7 +85,8 @@ describe('server exec --apply', () => {
       ['--cluster', '3'],
       `${NATS} kv get B a --raw`,
     )
-    expect([stdout, stderr, code]).toEqual(['b', '', 0])
+    expect([stdout, code]).toEqual(['b', 0])
+    expect(stderr).toMatch(/^(.* process ID .*\n){3}$/)
   })
 })
 

@@ -27,7 +27,7 @@ import {SYSTEM, startSystem} from '../servers/system.ts'
  * message.
  */
 const ENDLESS =
-  /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
+  /nats (?!.*--expect \d)(sub|subscribe|reply|service serve|server run|server check exporter|server watch|top \S+ --sort|top --monitor|traffic|events|(kv|object) watch|bench agent --)|tail -f|--follow/
 /** Commands that run another `nats`, which the test of the shell does not have in its PATH. */
 const NESTED = /--trigger/
 /** The exit code after SIGINT. */
@@ -113,9 +113,17 @@ export async function testPartOfExamples(part: number, parts: number): Promise<v
 
 /** Tests the examples that need a system account, with a cluster of n1, n2 and n3. */
 export async function testSystemExamples(): Promise<void> {
-  const {url, appUrl} = await startSystem({prefix: 'n', config: (name) => `server_name: ${name}`})
+  const config = (name: string) => `server_name: ${name}`
+  const {url, appUrl, servers} = await startSystem({prefix: 'n', http: true, config})
+  const ports = servers.map(({httpUrl}) => httpUrl).join()
+  const useOwnPorts = (example: string) =>
+    example
+      .replace('n1:8222,n2:8222,n3:8222', ports)
+      .replace('http://localhost:8222', `${servers[0]!.httpUrl}`)
   atEnd(await createExampleData(appUrl, {replicas: 3}))
-  test.each(all.filter((example) => SYSTEM.test(example)))('%s', (example) => run(example, {url}))
+  test.each(all.filter((example) => SYSTEM.test(example)))('%s', (example) =>
+    run(useOwnPorts(example), {url}),
+  )
 }
 
 /** Tests the examples of `nats auth` with a server in operator mode. */

@@ -37,19 +37,17 @@ export function renderResult(result: BenchmarkResult): Text {
   if (result.receiver) return renderBetween(result)
 
   const {run, index} = median
-  const parts: Text[] = [renderLines(result.plan, run)]
+  const isShownBelow = run.delivery !== undefined
+  const loss = isUnmeasured(result, 'lost') && !isShownBelow ? `Lost: ${NOT_MEASURED}\n` : ''
+  const parts: Text[] = [join([renderLines(result.plan, run), loss], '')]
   if (result.runs.length > 1) {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
   }
 
-  const isShownBelow = run.delivery !== undefined
-  const unmeasured: Row[] =
-    isUnmeasured(result, 'lost') && !isShownBelow ? [['Lost', NOT_MEASURED]] : []
   for (const [i, {title, totals}] of listGroups(result.plan, run).entries()) {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [
       ...(i === 0 ? targetRows(result.plan, run, totals) : []),
-      ...unmeasured,
       ...faultRows(isShownBelow ? {...totals, lost: 0, duplicates: 0, redelivered: 0} : totals),
     ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)

@@ -103,7 +103,7 @@ async function checkDeletable(
   const refuse = (reason: string) =>
     new CliError(`${need}, but ${reason}`, {
       exitCode: ExitCode.Conflict,
-      hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or delete it: nats stream rm ${config.name}`,
+      hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or see whether it is still needed: nats stream info ${config.name}`,
     })
   if (!isCreatedByBenchmark(config)) throw refuse('no benchmark created it')
   if (!state.consumer_count) return

@@ -120,7 +120,6 @@ describe('a result', () => {
     Target Rate: 2,000 msgs/sec
   Achieved Rate: 1,000 msgs/sec (50.0%)
     Interrupted: after 1,000 messages
-           Lost: not measured
         Retries: 2,000
      Reconnects: 1
          Errors: 28
