@@ -118,7 +118,9 @@ describe.each([
     const {stream, info} = await prepare(messages, {...target, ...config})
     const words = (script: string, ...flags: string[]) => [
       ...line.replace('STREAM', stream).split(' '),
-      ...['--command', `sh -c '${script}'`, ...flags],
+      '--command',
+      `sh -c '${script}'`,
+      ...flags,
     ]
     return {words, info}
   }

@@ -6,7 +6,7 @@ import type {LimitOptions} from './reception.ts'
 /**
  * Fails if fewer messages have arrived than --expect asks for.
  *
- * @param result is printed with --json all the same
+ * @param result is still printed with --json
  * @throws CliError (6), or with the exit code of the signal that interrupted the command
  */
 export function checkExpected(

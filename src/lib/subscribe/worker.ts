@@ -129,7 +129,7 @@ export class Worker implements MessageSink {
       throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
     })
 
-    // A program may exit with 0 when it is told to stop.
+    // A program may exit with 0 after SIGTERM.
     this.signal.throwIfAborted()
 
     // Each further message would fail in the same way, and use up its deliveries.

@@ -82,7 +82,7 @@ describe('a restore sends nothing', () => {
   })
 })
 
-test('the content tells the format of an archive, not its name', async () => {
+test('the format of an archive is detected from its content, not its name', async () => {
   expect(readdirSync(older.folder)).toContain('stream.tar.s2')
   const {folder, archive} = copyBackup(older.folder)
   renameSync(archive, join(folder, 'stream.arc.s2'))

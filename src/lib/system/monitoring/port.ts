@@ -17,7 +17,7 @@ const VARIABLES = {
   tags: [''],
 }
 
-/** What a server tells of itself and its connections to other servers. */
+/** What a server reports about itself and its connections to other servers. */
 export type Links = {variables: Json; routes: Json; gateways: Json}
 
 /** The monitoring port of one server, for the time of one request. */

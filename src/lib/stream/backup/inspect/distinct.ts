@@ -1,5 +1,5 @@
 /**
- * Counts different texts, of which it keeps only hashes of 64 bits. A Set would take five to ten
+ * Counts distinct strings, and stores only their 64-bit hashes. A Set would take five to ten
  * times the memory, and ends at 16 million items. Among 10 million texts, two have the same hash
  * with a probability of 3 in a million.
  */
