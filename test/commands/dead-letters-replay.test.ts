@@ -1,7 +1,7 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import type {Nats} from '../support/run/cli.ts'
 import {type Client, connectTo, type ToStore, until} from '../support/servers/client.ts'
-import {freePorts, startCluster, startServer} from '../support/servers/server.ts'
+import {freePorts, startCluster, startServer, waitForLeafNode} from '../support/servers/server.ts'
 
 const REPLAY = 'dead-letters replay --all --force'
 const ADVISORIES = '$JS.EVENT.ADVISORY.CONSUMER'
@@ -513,10 +513,9 @@ describe.each(VERSIONS)('server %s', (version) => {
     })
     expect(await leaf.nats.json('dead-letters setup')).toMatchObject({config: {num_replicas: 1}})
 
+    await waitForLeafNode(hub, leaf)
     const atHub = await connectTo(hub.url)
     const atLeaf = await connectTo(leaf.url)
-    const {messages} = await atLeaf.listen('connected')
-    await until(() => atHub.publish({subject: 'connected'}).then(() => messages.length > 0))
 
     const {addDead, read, countLetters} = createFixture(atLeaf, 1)
     await addDead({}, [{subject: 'w.a', body: 'leaf'}])

@@ -2,8 +2,13 @@ import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {freePorts, startServer, type TestServer} from '../../support/servers/server.ts'
+import {type Client, connectTo} from '../../support/servers/client.ts'
+import {
+  freePorts,
+  startServer,
+  type TestServer,
+  waitForLeafNode,
+} from '../../support/servers/server.ts'
 
 let server: TestServer
 let client: Client
@@ -177,8 +182,7 @@ test.each([
       leafVersion,
       `remotes: [{url: "nats-leaf://127.0.0.1:${port}"}]`,
     )
-    await until(() => /Leafnode connection created/.test(hub.log()))
-    await until(async () => (await hub.nats('account info --js-domain leaf')).code === 0)
+    await waitForLeafNode(hub, leaf)
 
     const [older, newer] = hubVersion === '2.10' ? ['hub', 'leaf'] : ['leaf', 'hub']
     for (const server of [hub, leaf]) {

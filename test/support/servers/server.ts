@@ -140,13 +140,28 @@ export async function startLeafNode(
     `leafnodes { remotes: [{url: "nats-leaf://127.0.0.1:${port}"}] }`,
   )
 
-  const deadline = Date.now() + 10_000
-  while (!/Leafnode connection created/.test(hub.log())) {
-    if (Date.now() > deadline) throw new Error(`the leaf node did not connect:\n${leaf.log()}`)
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
-
+  await waitForLeafNode(hub, leaf)
   return {hub, leaf}
+}
+
+/**
+ * Waits until messages pass in both directions. The servers log the connection earlier, before they
+ * have exchanged their subscriptions.
+ */
+export async function waitForLeafNode(hub: TestServer, leaf: TestServer): Promise<void> {
+  const atHub = await connectTo(hub.url)
+  const atLeaf = await connectTo(leaf.url)
+  const fromLeaf = await atHub.listen('ready.hub')
+  const fromHub = await atLeaf.listen('ready.leaf')
+
+  await until(async () => {
+    await atHub.publish({subject: 'ready.leaf'})
+    await atLeaf.publish({subject: 'ready.hub'})
+    return fromHub.messages.length > 0 && fromLeaf.messages.length > 0
+  })
+
+  await atHub.nc.close()
+  await atLeaf.nc.close()
 }
 
 async function toStartOptions(
