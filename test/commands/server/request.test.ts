@@ -5,7 +5,8 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
+import type {ServerVersion} from '../../support/servers/versions.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
 type Data = any
@@ -230,6 +231,37 @@ describe('filters', () => {
       expect(of(JSON.parse(stdout).data)).toEqual(wanted)
     },
   )
+})
+
+describe('subscriptions --detail', () => {
+  const startWithSubscriptions = async (count: number, version?: ServerVersion) => {
+    const server = await startServer({name: 'BUSY', version, config: ACCOUNTS})
+    const {nc} = await connectTo(server.url.replace('://', '://app:p@'))
+    for (let i = 0; i < count; i++) nc.subscribe(`many.${i}`, {callback: () => {}})
+    await nc.flush()
+    return server.nats
+  }
+  const line = 'server request subscriptions --detail --user sys --password p'
+  const listSubjects = (stdout: string) => stdout.match(/"many\.\d+"/g) ?? []
+
+  test.each(['2.9', '2.10', 'newest'] as const)(
+    'lists each of more than 1,024 subscriptions once on server %s',
+    async (version) => {
+      const nats = await startWithSubscriptions(5000, version)
+      const {stdout, stderr, code} = await nats(line)
+      expect({stderr, code}).toEqual({stderr: '', code: 0})
+      expect(listSubjects(stdout)).toHaveLength(5000)
+      expect(new Set(listSubjects(stdout)).size).toBe(5000)
+    },
+  )
+
+  test('fails if the list is incomplete, and --limit completes it', async () => {
+    const nats = await startWithSubscriptions(100_001)
+    const patient = `${line} --timeout 1m`
+    await nats.fails(patient, 9, 'the list ends after 100,000 subscriptions of BUSY')
+    const {stdout, code} = await nats(`${patient} --limit 200000`)
+    expect([code, listSubjects(stdout).length]).toEqual([0, 100_001])
+  })
 })
 
 test('jetstream --leader and --stream-leader select servers', async () => {
