@@ -2,8 +2,9 @@ import {existsSync} from 'node:fs'
 import {explain} from '../../lib/auth/explain.ts'
 import {readText, shownFile} from '../../lib/auth/files.ts'
 import {readJwt} from '../../lib/auth/jwt.ts'
-import {UsageError} from '../../lib/base/errors.ts'
+import {CliError, describeError, UsageError} from '../../lib/base/errors.ts'
 import {NatsCommand} from '../../lib/command.ts'
+import {contextNames} from '../../lib/connection/context/store.ts'
 import {opener} from '../../lib/connection/location.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'
 
@@ -35,7 +36,10 @@ export default class AuthExplain extends NatsCommand {
     }
 
     if (target !== undefined) this.useContext(target)
-    const settings = await this.settings()
+    const settings = await this.settings().catch((error) => {
+      throw target === undefined ? error : explainMissingFile(target, error)
+    })
+
     const name = (['creds', 'nsc'] as const).find((name) => settings[name]) ?? 'jwt'
     const setting = settings[name]
     if (!setting) {
@@ -48,4 +52,13 @@ export default class AuthExplain extends NatsCommand {
       text: isItself ? setting.value : (await opener(setting, name))(),
     }
   }
+}
+
+/** A target that is not a file is taken for a context, which misleads if it is named like a file. */
+function explainMissingFile(target: string, cause: unknown): unknown {
+  const isFileName = /[/\\]|\.(creds|jwt)$/.test(target)
+  if (!isFileName || contextNames().includes(target)) return cause
+
+  const {exitCode} = describeError(cause)
+  return new CliError(`${shownFile(target)}: there is no such file`, {exitCode, cause})
 }

@@ -386,6 +386,14 @@ test('a user is revoked by name or key, and can be revoked again', async () => {
   expect(await revoked()).toBeGreaterThan(first)
 })
 
+test.each([
+  ['missing.creds', 3, '"missing.creds": there is no such file'],
+  ['keys/missing', 2, '"keys/missing": there is no such file'],
+  ['missing', 3, 'context not found: "missing"'],
+])('auth explain %s names what does not exist', async (target, code, text) => {
+  await nats.fails(`auth explain ${target}`, code, text, place().options)
+})
+
 test('auth explain reads credentials from stdin', async () => {
   const {home, options, run} = place()
   await run(
