@@ -28,7 +28,7 @@ The backup must be from nats-server 2.15 or later.`
     })
 
     backup.announce('Validating')
-    const contents = await readContents(backup)
+    const contents = await readContents(backup, {checkSizes: true})
 
     const {config, entries, consumers, messages, num_subjects, first_seq, last_seq} = contents
     const counts = `${entries} entries, ${consumers.length} consumers, ${messages} messages, ${num_subjects} subjects`

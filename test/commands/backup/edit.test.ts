@@ -199,7 +199,7 @@ test('limits that obfuscated messages exceed do not prevent a restore', async ()
   const {report, state} = await edit('S', '--obfuscate')
   expect(report.warnings).toEqual([
     "the copy exceeds the stream's limit of 200 B, which can remove messages",
-    'max_msg_size was raised to 34 for the hashed headers',
+    'max_msg_size was raised to 34, the size of the largest message',
   ])
   expect(state.messages).toBe(3)
 })

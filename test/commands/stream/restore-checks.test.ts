@@ -169,3 +169,34 @@ describe('subscribe --backup', () => {
     expect((await nats(['stream', 'cat', folder, '--raw'])).stdout).toBe(numbers(3))
   })
 })
+
+test.each([
+  ['2.10', older],
+  ['newest', newer],
+])('a restore on server %s warns of messages that expire at once', async (_version, server) => {
+  const {nats, client} = server
+  const cwd = temporaryFolder()
+  await client.createStream('OLD')
+  await client.storeNumbers('old.a', 5)
+  await nats('backup stream OLD account/OLD', {cwd})
+  await client.api('STREAM.DELETE.OLD')
+
+  // The backup is now older than the maximum age of its stream.
+  const path = join(cwd, 'account/OLD/backup.json')
+  const {config, ...description} = JSON.parse(readFileSync(path, 'utf8'))
+  const withAge = (max_age: number) => ({...config, max_age, duplicate_window: max_age})
+  writeFileSync(path, JSON.stringify({...description, config: withAge(100e6)}))
+  writeFileSync(join(cwd, 'longer.json'), JSON.stringify(withAge(3600e9)))
+  await until(() => Date.now() > Date.parse(description.state.last_ts) + 100)
+
+  for (const line of ['backup restore stream account/OLD', 'backup restore account account']) {
+    const {stderr, code} = await nats(`${line} --json`, {cwd})
+    expect(code).toBe(0)
+    expect(stderr).toContain('its maximum age of 100ms deletes 5 messages of the backup at once')
+    await client.api('STREAM.DELETE.OLD')
+  }
+
+  const kept = await nats('backup restore stream account/OLD --config longer.json --json', {cwd})
+  expect([kept.stderr, JSON.parse(kept.stdout).state.messages]).toEqual(['', 5])
+  await client.api('STREAM.DELETE.OLD')
+})

@@ -2,15 +2,20 @@ import {createHash} from 'node:crypto'
 import {CliError} from '../../base/errors.ts'
 import {quote} from '../../base/text.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
-import type {ArchivedMessage} from './archive/format.ts'
 import {ArchiveInput, Damage} from './archive/input.ts'
 import {type ReadOptions, readArchive} from './archive/reader.ts'
+import {checkMessageSize} from './archive/validate.ts'
+import {findOldestKept} from './expiry.ts'
 import type {BackupDescription} from './folder.ts'
 
 /** A tar file ends with two blocks of zeros. */
 const TAR_END = Buffer.alloc(1024)
 
-export type CheckedArchive = {pushConsumers: string[]}
+export type CheckedArchive = {
+  pushConsumers: string[]
+  /** The number of messages that are older than `max_age`; unknown for the older format. */
+  expired?: number
+}
 
 /**
  * Reads a whole archive, so that a restore does not fail half-way.
@@ -44,23 +49,19 @@ async function checkEntries(
   config: StreamConfig,
   onRead: ReadOptions['onRead'],
 ): Promise<CheckedArchive> {
+  const oldestKept = findOldestKept(config)
   const pushConsumers: string[] = []
+  let expired = 0
+
   for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
     if (entry.kind === 'consumer' && entry.config.deliver_subject) pushConsumers.push(entry.name)
-    if (entry.kind === 'message') checkSize(entry, Number(config.max_msg_size ?? 0))
+    if (entry.kind !== 'message') continue
+
+    checkMessageSize(entry, config)
+    if (entry.time < oldestKept) expired++
   }
-  return {pushConsumers}
-}
 
-/** The limit may have been lowered after the message was stored. That is no damage. */
-function checkSize({sequence, headers, body}: ArchivedMessage, limit: number): void {
-  const size = headers.length + body.length
-  if (limit <= 0 || size <= limit) return
-
-  throw new CliError(
-    `message ${sequence} has ${size} bytes, and exceeds the maximum message size of the stream, ${limit}`,
-    {hint: 'raise max_msg_size in a copy of backup.json, and pass that file with --config'},
-  )
+  return {pushConsumers, expired}
 }
 
 /** Only servers know the files in the older format, so this checks the checksums and the end. */

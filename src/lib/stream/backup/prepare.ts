@@ -13,6 +13,7 @@ import {
 import {Progress} from '../../output/progress.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {checkArchive} from './check-archive.ts'
+import {describeExpiry} from './expiry.ts'
 import {archivePath, type BackupDescription} from './folder.ts'
 
 /** The API level of nats-server 2.15, which introduced the new archive. */
@@ -70,7 +71,10 @@ export async function prepareRestore(
   const bar = showProgress ? new Progress(size, 'bytes') : undefined
   const hooks = {signal, progress: (read: number) => bar?.update(read)}
   const checking = checkArchive({path, isNew}, backup, hooks)
-  const {pushConsumers} = await checking.finally(() => bar?.finish())
+  const {pushConsumers, expired} = await checking.finally(() => bar?.finish())
+
+  const expiry = describeExpiry(backup, expired)
+  if (expiry) warn(expiry)
   if (isRenamed) warnAboutCopy(config, savedName, pushConsumers, warn)
 }
 

@@ -23,11 +23,6 @@ export class EntryParser {
   private readonly consumers = new Set<string>()
   private last: ArchiveEntry | undefined
   private count = 0
-  private readonly maxMessageSize: number
-
-  constructor(maxMessageSize = 0) {
-    this.maxMessageSize = maxMessageSize > 0 ? maxMessageSize : Number.POSITIVE_INFINITY
-  }
 
   /**
    * @returns undefined for the end mark
@@ -88,12 +83,6 @@ export class EntryParser {
     if (this.last?.kind === 'message' && sequence <= this.last.sequence) {
       throw new Damage(`message ${sequence} is out of order`)
     }
-    if (headers.length + body.length > this.maxMessageSize) {
-      throw new Damage(
-        `message ${sequence} is larger than the stream's limit of ${this.maxMessageSize} bytes`,
-      )
-    }
-
     return {kind: 'message', subject: name, rawSubject: rawName, sequence, time, headers, body}
   }
 }

@@ -20,8 +20,6 @@ export type ReadOptions = {
    * collection take about 30 MB.
    */
   reuseBuffers?: boolean
-  /** The stream's `max_msg_size`. If it is positive, a larger message is an error. */
-  maxMessageSize?: number
 }
 
 /**
@@ -52,7 +50,7 @@ export async function* readArchive(
   options: ReadOptions = {},
 ): AsyncGenerator<ArchiveEntry, void> {
   const input = await ArchiveInput.open(path, options.onRead, options.reuseBuffers)
-  const parser = new EntryParser(options.maxMessageSize)
+  const parser = new EntryParser()
   try {
     if (!(await readMagic(input))) {
       throw new CliError(`${quote(path)} is not a NATS Server 2.15 stream backup`, {

@@ -1,3 +1,4 @@
+import {CliError} from '../../../base/errors.ts'
 import type {StreamConfig, StreamState} from '../../../jetstream/streams.ts'
 import type {ArchivedMessage} from './format.ts'
 import {type ReadOptions, readArchive} from './reader.ts'
@@ -18,7 +19,7 @@ export type ValidateHooks = Pick<ReadOptions, 'onRead'> & {
 }
 
 /**
- * Reads a whole archive of nats-server 2.15, and checks that it can be restored with `config`.
+ * Reads a whole archive of nats-server 2.15, and counts its messages as a stream with `config` would.
  *
  * @throws CliError that names the last good entry; also for the older format (see `isNewFormat`)
  */
@@ -30,9 +31,8 @@ export async function validateArchive(
   let declared: StreamState = {messages: 0, bytes: 0, first_seq: 0, last_seq: 0, consumer_count: 0}
   const consumers: string[] = []
   const totals = new MessageTotals(config)
-  const maxMessageSize = Number(config.max_msg_size ?? 0)
 
-  for await (const entry of readArchive(path, {onRead, maxMessageSize, reuseBuffers: true})) {
+  for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
     if (entry.kind === 'state') declared = entry.state
     if (entry.kind === 'consumer') consumers.push(entry.name)
     if (entry.kind === 'message') {
@@ -42,4 +42,23 @@ export async function validateArchive(
   }
 
   return {entries: consumers.length + totals.messages + 2, declared, consumers, totals}
+}
+
+/**
+ * The limit may have been lowered after the message was stored. The archive is not damaged then,
+ * but servers refuse to restore it.
+ *
+ * @throws CliError if the message exceeds the `max_msg_size` of the stream
+ */
+export function checkMessageSize(
+  {sequence, headers, body}: ArchivedMessage,
+  {max_msg_size: limit = 0}: StreamConfig,
+): void {
+  const size = headers.length + body.length
+  if (limit <= 0 || size <= limit) return
+
+  throw new CliError(
+    `message ${sequence} has ${size} bytes, and exceeds the maximum message size of the stream, ${limit}`,
+    {hint: 'raise max_msg_size in a copy of backup.json, and restore with --config and that file'},
+  )
 }

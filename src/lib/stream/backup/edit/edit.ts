@@ -64,9 +64,7 @@ class EditedCopy {
   }
 
   async copyEntries(onRead: (piece: Buffer) => void): Promise<void> {
-    const maxMessageSize = Number(this.source.description.config.max_msg_size ?? 0)
-    const options = {onRead, maxMessageSize, reuseBuffers: true}
-    for await (const entry of readArchive(this.source.path, options)) {
+    for await (const entry of readArchive(this.source.path, {onRead, reuseBuffers: true})) {
       if (entry.kind === 'state') this.lastSequence = entry.state.last_seq
       if (entry.kind === 'consumer') this.copyConsumer(entry)
       if (entry.kind === 'message') this.copyMessage(entry)

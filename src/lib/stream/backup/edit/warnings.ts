@@ -25,7 +25,9 @@ export function listWarnings(result: EditResult): string[] {
     warnings.push('the sequences of this mirror are no longer those of its origin')
   }
   if (config.max_msg_size !== before.max_msg_size) {
-    warnings.push(`max_msg_size was raised to ${config.max_msg_size} for the hashed headers`)
+    warnings.push(
+      `max_msg_size was raised to ${config.max_msg_size}, the size of the largest message`,
+    )
   }
   return warnings
 }

@@ -3,7 +3,7 @@ import {nanoTime} from '../../../base/units.ts'
 import type {StreamConfig, StreamState} from '../../../jetstream/streams.ts'
 import {toText} from '../../../message/headers.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
-import {validateArchive} from '../archive/validate.ts'
+import {checkMessageSize, validateArchive} from '../archive/validate.ts'
 import type {CaptureRecord, EditRecord} from '../folder.ts'
 import {DistinctTexts} from './distinct.ts'
 import type {StoredBackup} from './stored.ts'
@@ -41,12 +41,14 @@ export const getExactSubject = ({subject, rawSubject}: ArchivedMessage): string 
 /** Validates a backup and counts what it contains. */
 export async function readContents(
   backup: StoredBackup,
-  {withSubjects = false} = {},
+  {withSubjects = false, checkSizes = false} = {},
 ): Promise<BackupContents> {
   const {config, edit, source} = backup.description
   const distinct = new DistinctTexts()
   const counts = new Map<string, number>()
   const onMessage = (message: ArchivedMessage) => {
+    if (checkSizes) checkMessageSize(message, config)
+
     const subject = getExactSubject(message)
     distinct.add(subject)
     if (withSubjects) counts.set(subject, (counts.get(subject) ?? 0) + 1)
