@@ -7,6 +7,7 @@ import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {NOWHERE} from '../../support/servers/nowhere.ts'
+import {connectClients} from '../../support/servers/raw.ts'
 import {freePorts, startServer} from '../../support/servers/server.ts'
 import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
 
@@ -181,17 +182,15 @@ describe('two clusters', () => {
 
 test('reads all pages of a long list', async () => {
   const {url, httpUrl} = await startServer({http: true})
-  const {nc} = await connectTo(url)
-  for (const i of Array(1500).keys()) nc.subscribe(`many.${i}`)
-  await nc.flush()
+  await connectClients(url, 1100)
 
-  const {stdout} = await nats(`server request subscriptions --detail --monitor ${httpUrl}`)
+  const {stdout} = await nats(`server request connections --monitor ${httpUrl}`)
   const pages = stdout
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line).data)
   expect(pages).toMatchObject([{offset: 0}, {offset: 1024}])
-  expect(pages.flatMap((page) => page.subscriptions_list)).toHaveLength(pages[0].total)
+  expect(pages.flatMap((page) => page.connections)).toHaveLength(1100)
 })
 
 test('verifies the certificate of an HTTPS port with a base path', async () => {

@@ -1,8 +1,7 @@
-import {connect as dial} from 'node:net'
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
-import {atEnd} from '../../support/lifetime.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {connectTo} from '../../support/servers/client.ts'
+import {connectClients} from '../../support/servers/raw.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
 
@@ -35,29 +34,9 @@ testRefusals('server report health', [
   ['--account A --consumer C', '--consumer needs --stream'],
 ])
 
-/** Connects clients of APP to a server, each with a subscription. */
-async function crowd(url: string, count: number): Promise<void> {
-  const {hostname: host, port} = new URL(url)
-  await Promise.all(
-    Array.from({length: count}, async (_, i) => {
-      const socket = dial({host, port: Number(port)})
-      atEnd(() => void socket.destroy())
-      socket.write(
-        `CONNECT {"user":"app","pass":"p","verbose":false,"name":"c${i}"}\r\nSUB crowd.${i} 1\r\nPING\r\n`,
-      )
-
-      let text = ''
-      for await (const chunk of socket.iterator({destroyOnReturn: false})) {
-        text += chunk
-        if (text.includes('PONG')) break
-      }
-    }),
-  )
-}
-
 describe('connections', () => {
   beforeAll(async () => {
-    await crowd(system.servers[0]!.url, 1100)
+    await connectClients(system.servers[0]!.url, 1100)
     const busy = await connectTo(system.servers[1]!.url.replace('://', '://app:p@'), {
       name: 'busy, "very"',
     })

@@ -1,5 +1,6 @@
 import {once} from 'node:events'
 import {createConnection} from 'node:net'
+import {atEnd} from '../lifetime.ts'
 
 /** A message with its exact header block (`NATS/1.0` and a line for each header). */
 export type RawMessage = {subject: string; reply?: string; block?: Uint8Array; data: Uint8Array}
@@ -29,4 +30,24 @@ export async function publishRaw(port: number, messages: RawMessage[]): Promise<
   socket.write('PING\r\n')
   await once(socket, 'data')
   socket.destroy()
+}
+
+/** Connects clients of APP to a server, each with a subscription. */
+export async function connectClients(url: string, count: number): Promise<void> {
+  const {hostname: host, port} = new URL(url)
+  await Promise.all(
+    Array.from({length: count}, async (_, i) => {
+      const socket = createConnection({host, port: Number(port)})
+      atEnd(() => void socket.destroy())
+      socket.write(
+        `CONNECT {"user":"app","pass":"p","verbose":false,"name":"c${i}"}\r\nSUB crowd.${i} 1\r\nPING\r\n`,
+      )
+
+      let text = ''
+      for await (const chunk of socket.iterator({destroyOnReturn: false})) {
+        text += chunk
+        if (text.includes('PONG')) break
+      }
+    }),
+  )
 }
