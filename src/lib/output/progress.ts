@@ -1,7 +1,7 @@
 import {largest} from '../base/integers.ts'
 import {counted, duration, goDuration, bytes as humanBytes, number} from './human.ts'
-import {clearLine, type Styles, styled, styles} from './sanitize.ts'
-import {writeError} from './stdout.ts'
+import {type Styles, styled, styles} from './sanitize.ts'
+import {clearProgress, showProgress} from './stdout.ts'
 import {isErrorTerminal, screen} from './terminal.ts'
 
 const REDRAW_MS = 250
@@ -27,12 +27,12 @@ export class Progress {
     const now = performance.now()
     if (now - this.drawn < REDRAW_MS) return
     this.drawn = now
-    writeError(styled`${clearLine}${this.bar()}`)
+    showProgress(this.bar())
   }
 
   /** Clears the line. */
   finish(): void {
-    if (this.visible && this.drawn > 0) writeError(clearLine)
+    clearProgress()
   }
 
   /** For the final status line: `12 in 251ms; 47/s`. */
@@ -121,11 +121,11 @@ export class RateBar {
     this.marks = [...this.marks, {done, elapsed}].slice(-MAX_VALUES - 1)
     const {columns} = screen(2)
     const {before, plot, after} = rateLine(this.options, this.marks, columns - 1)
-    writeError(styled`${clearLine}${before}${this.paint.cyan(plot)}${after}`)
+    showProgress(styled`${before}${this.paint.cyan(plot)}${after}`)
   }
 
   clear(): void {
-    if (this.drawn > -Infinity) writeError(clearLine)
+    clearProgress()
   }
 }
 

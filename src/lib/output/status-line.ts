@@ -1,6 +1,6 @@
 import {duration} from './human.ts'
-import {clearLine, sanitize, styled} from './sanitize.ts'
-import {writeError} from './stdout.ts'
+import {sanitize} from './sanitize.ts'
+import {clearProgress, showProgress} from './stdout.ts'
 import {isErrorTerminal, screen} from './terminal.ts'
 import {cut} from './width.ts'
 
@@ -18,12 +18,12 @@ export async function withStatusLine<T>(
     const elapsed = duration(Math.floor((performance.now() - started) / 1000) * 1000)
     // A line wider than the terminal could not be overwritten.
     const line = sanitize(`[${elapsed}] ${text}`).replace(/\s+/g, ' ')
-    writeError(styled`${clearLine}${cut(line, screen(2).columns - 1)}`)
+    showProgress(cut(line, screen(2).columns - 1))
   }
 
   try {
     return await work(show)
   } finally {
-    writeError(clearLine)
+    clearProgress()
   }
 }

@@ -1,7 +1,7 @@
 import {writeSync} from 'node:fs'
 import {type Described, failure} from '../base/errors.ts'
 import {isWindows} from '../os/platform.ts'
-import {gate, styled, styles, type Text} from './sanitize.ts'
+import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {screen} from './terminal.ts'
 
 /** The reader of stdout has exited (`| head -1`): the command ends quietly. */
@@ -105,8 +105,24 @@ export function beforeErrors(act: () => void): void {
   prepare = act
 }
 
+let isProgressShown = false
+
+/** Replaces the line of progress on stderr. Other text on stderr clears it first. */
+export function showProgress(line: Text): void {
+  isProgressShown = false
+  writeError(styled`${clearLine}${line}`)
+  isProgressShown = true
+}
+
+export function clearProgress(): void {
+  if (!isProgressShown) return
+  isProgressShown = false
+  writeError(clearLine)
+}
+
 /** Writes to stderr immediately, after the buffered output for stdout. Errors are ignored. */
 export function writeError(text: Text): void {
+  clearProgress()
   prepare()
   flushOrFail()
   try {

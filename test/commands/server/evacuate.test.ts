@@ -1,6 +1,7 @@
 import {jetstream} from '@nats-io/jetstream'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {findMismatches} from '../../support/program/shapes.ts'
+import {screenAfter} from '../../support/run/screen.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 import {type System, startSystem} from '../../support/servers/system.ts'
@@ -121,6 +122,15 @@ describe('a cluster of four', () => {
     const again = `stream cluster evacuate PINNED ${source} --force --wait 300ms`
     await system.app.fails(again, 6, `moving to ${target.name}`)
     await system.app.fails('stream cluster cancel-move PINNED -f', 1, 'cannot be cancelled')
+
+    const waiting = system.app.inTerminal(`stream cluster evacuate PINNED ${source} --force`)
+    await waiting.waitFor('stdout', /\[\d+s\] /)
+    waiting.write('\u0003')
+    const interrupted = await waiting.done
+    expect(interrupted.code).toBe(130)
+    expect(await screenAfter(interrupted.stdout)).toMatch(
+      /^nats: error: interrupted\nnats: hint: the servers continue to move the replicas/m,
+    )
 
     await target.restart()
     await until(async () => (await system.nats('server ping 4 --timeout 1s')).code === 0)

@@ -55,7 +55,11 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     if (flags.wait === 0) return begun
 
     const replicas = info.config.num_replicas
-    const result = await finishEvacuation(group, begun, {timeout: flags.wait, replicas})
+    const result = await finishEvacuation(group, begun, {
+      timeout: flags.wait,
+      signal: this.interrupt,
+      replicas,
+    })
     this.log(`Consumer peers are now: ${result.peers.join(', ')}`)
     return result
   }

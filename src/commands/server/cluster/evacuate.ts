@@ -73,7 +73,12 @@ export default class ServerClusterEvacuate extends NatsCommand {
     if (flags.wait === 0) return {...plan, streams: []}
 
     const read = () => readPlacement(servers, {domain, maxSilence: MAX_SILENCE_MS})
-    const outcomes = await waitForEvacuation(read, {server, before, timeout: flags.wait})
+    const outcomes = await waitForEvacuation(read, {
+      server,
+      before,
+      timeout: flags.wait,
+      signal: this.interrupt,
+    })
     const evacuated = running && outcomes.every(({outcome}) => outcome === 'moved')
     const result = {...plan, evacuated, streams: outcomes}
 

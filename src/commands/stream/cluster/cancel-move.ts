@@ -62,7 +62,11 @@ export default class StreamClusterCancelMove extends NatsCommand {
     this.notice(`Requested cancellation of the move of Stream ${stream}`)
     if (flags.wait === 0) return result
 
-    const peers = await waitForMove(streamGroup(api, stream), {timeout: flags.wait, result})
+    const peers = await waitForMove(streamGroup(api, stream), {
+      timeout: flags.wait,
+      signal: this.interrupt,
+      result,
+    })
     this.log(`Stream peers are now: ${peers.join(', ')}`)
     return {...result, peers}
   }

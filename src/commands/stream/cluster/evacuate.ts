@@ -51,7 +51,11 @@ export default class StreamClusterEvacuate extends NatsCommand {
     }
     if (flags.wait === 0) return begun
 
-    const result = await finishEvacuation(group, begun, {timeout: flags.wait, replicas})
+    const result = await finishEvacuation(group, begun, {
+      timeout: flags.wait,
+      signal: this.interrupt,
+      replicas,
+    })
     this.log(`Stream peers are now: ${result.peers.join(', ')}`)
     return result
   }

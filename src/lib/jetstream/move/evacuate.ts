@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {ApiError} from '../api.ts'
 import type {RaftGroup} from '../step-down.ts'
-import {waitForMove} from './wait.ts'
+import {type WaitOptions, waitForMove} from './wait.ts'
 
 const NO_REPLACEMENT = 10075
 
@@ -34,9 +34,9 @@ export async function explainNoReplacement(request: Promise<void>, hint: string)
 export async function finishEvacuation<T extends Evacuated>(
   group: RaftGroup,
   begun: T,
-  {timeout, replicas = 0}: {timeout: number; replicas?: number},
+  {replicas = 0, ...options}: WaitOptions & {replicas?: number},
 ): Promise<T & {peers: string[]}> {
-  const peers = await waitForMove(group, {timeout, from: begun.peer, result: begun})
+  const peers = await waitForMove(group, {...options, from: begun.peer, result: begun})
   const result = {...begun, peers, evacuated: !peers.includes(begun.peer)}
   if (!result.evacuated) {
     throw new CliError(`${group.title} stayed on ${begun.peer}: the servers did not move it`, {

@@ -18,6 +18,16 @@ export function describeUnfinished(cluster: ClusterInfo | null | undefined): str
   return describeMove(cluster) ?? (cluster?.leader ? undefined : 'waiting for a leader')
 }
 
+export type WaitOptions = {timeout: number; signal: AbortSignal}
+
+/** Makes the error of an interrupt say that it ends only the wait. */
+export function explainInterrupt(signal: AbortSignal): void {
+  signal.addEventListener('abort', () => {
+    const reason: CliError = signal.reason
+    reason.hint = 'the servers continue to move the replicas; `nats stream report` shows how far'
+  })
+}
+
 /**
  * Waits for the end of a move, and shows its steps on a terminal.
  *
@@ -29,8 +39,9 @@ export function describeUnfinished(cluster: ClusterInfo | null | undefined): str
  */
 export async function waitForMove(
   group: RaftGroup,
-  {timeout, from, result}: {timeout: number; from?: string; result: object},
+  {timeout, signal, from, result}: WaitOptions & {from?: string; result: object},
 ): Promise<string[]> {
+  explainInterrupt(signal)
   let lastActive = performance.now()
   const readState = async () => {
     const cluster = await readCluster(group)
@@ -47,6 +58,7 @@ export async function waitForMove(
     poll(readState, {
       timeout,
       interval: POLL_MS,
+      signal,
       until: (state) => {
         if (state.step) show(state.step)
         return state.step === undefined

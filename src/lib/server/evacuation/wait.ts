@@ -2,7 +2,12 @@ import {CliError, ExitCode} from '../../base/errors.ts'
 import {poll} from '../../base/retry.ts'
 import {listPeers} from '../../jetstream/cluster-info.ts'
 import {listServers} from '../../jetstream/move/peers.ts'
-import {describeUnfinished, START_MS} from '../../jetstream/move/wait.ts'
+import {
+  describeUnfinished,
+  explainInterrupt,
+  START_MS,
+  type WaitOptions,
+} from '../../jetstream/move/wait.ts'
 import {counted} from '../../output/human.ts'
 import {withStatusLine} from '../../output/status-line.ts'
 import type {PlacedStream, Placement} from './placement.ts'
@@ -29,8 +34,9 @@ const UNKNOWN_OBSTACLE =
  */
 export async function waitForEvacuation(
   read: () => Promise<Placement>,
-  {server, before, timeout}: {server: string; before: Placement; timeout: number},
+  {server, before, timeout, signal}: WaitOptions & {server: string; before: Placement},
 ): Promise<StreamOutcome[]> {
+  explainInterrupt(signal)
   const followed = new Map(findStreamsOn(before, server))
   let lastActive = performance.now()
 
@@ -62,6 +68,7 @@ export async function waitForEvacuation(
     poll(readOutcomes, {
       timeout,
       interval: POLL_MS,
+      signal,
       until: (current) => {
         show(describeProgress(current, server))
         return hasEnded(current)
