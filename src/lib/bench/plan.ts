@@ -80,8 +80,8 @@ export const getSubscriberConsumer = <Config extends {name?: string}>(
   client: number,
 ) => ({...common, name: `${common.name}-${(client % subscribers) + 1}`})
 
-/** The subjects that the publishers of a stream use. */
-export const getStoredSubjects = ({subject, subjects}: SettingsWith<'subject'>): string =>
+/** The subject, or a wildcard for all subjects of `--multisubject`. */
+export const getSubjectFilter = ({subject, subjects}: SettingsWith<'subject'>): string =>
   subjects === undefined ? subject : `${subject}.*`
 
 export type ConsumerPlan = {

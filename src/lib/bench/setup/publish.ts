@@ -17,7 +17,7 @@ import {
   streamNames,
 } from '../../jetstream/streams.ts'
 import {matcher} from '../../message/subject.ts'
-import type {SettingsWith} from '../plan.ts'
+import {getSubjectFilter, type SettingsWith} from '../plan.ts'
 import {subjectDigits} from '../subjects.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {
@@ -119,7 +119,7 @@ function newConfig(
   return {
     name,
     description: STREAM_DESCRIPTION,
-    subjects: [plan.subjects === undefined ? plan.subject : `${plan.subject}.*`],
+    subjects: [getSubjectFilter(plan)],
     retention: 'limits',
     // Publishing to a full stream must fail, because deleting old messages would affect the result.
     discard: 'new',

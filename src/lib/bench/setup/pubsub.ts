@@ -3,7 +3,7 @@ import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
 import {ifFound} from '../../jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../jetstream/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
-import {getStoredSubjects, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
+import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
@@ -59,7 +59,7 @@ function checkStream({config: {name, retention}, state}: StreamInfo): void {
 }
 
 function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
-  const consumer = {filter: [getStoredSubjects(plan)]}
+  const consumer = {filter: [getSubjectFilter(plan)]}
   const inactive = Math.max(MIN_INACTIVE_MS, 2 * plan.idleTimeout) * 1e6
   return {
     ...createConsumerConfig({...plan, consumer, clients: 1}),

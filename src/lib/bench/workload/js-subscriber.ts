@@ -10,7 +10,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep, whenAborted} from '../clock.ts'
 import {SubscriberRecorder} from '../delivery/records.ts'
-import {getStoredSubjects, getSubscriberConsumer} from '../plan.ts'
+import {getSubjectFilter, getSubscriberConsumer} from '../plan.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
 import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
@@ -112,7 +112,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {client, plan} = this.options
     const found = await ifFound(
       client.api.request<{message: {seq: Integer}}>(`STREAM.MSG.GET.${plan.stream.name}`, {
-        last_by_subj: getStoredSubjects(plan),
+        last_by_subj: getSubjectFilter(plan),
       }),
     )
     return Number(found?.message.seq ?? 0)

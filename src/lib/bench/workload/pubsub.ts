@@ -2,7 +2,7 @@ import {setImmediate as nextTurn} from 'node:timers/promises'
 import type {Frame} from '../../wire/scanner.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
 import {clock, pause, sleep, whenAborted} from '../clock.ts'
-import type {BenchmarkSettings, SettingsWith} from '../plan.ts'
+import {type BenchmarkSettings, getSubjectFilter} from '../plan.ts'
 import {
   createFrames,
   createTemplate,
@@ -22,9 +22,6 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
  * lost.
  */
 const LOSS_TIMEOUT_MS = 2000
-
-const subscribedSubject = ({subject, subjects}: SettingsWith<'subject'>) =>
-  subjects === undefined ? subject : `${subject}.*`
 
 /** `bench pubsub`: each message has a stamp, and each subscriber expects all messages once. */
 export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workload {
@@ -64,7 +61,7 @@ function checkingSubscriber({plan, client, id}: WorkloadOptions<'subject'>): Wor
       0,
     )
 
-  client.receive(subscribedSubject(plan), {
+  client.receive(getSubjectFilter(plan), {
     message({chunk, headersStart, start, end}) {
       if (!client.run || !isStamp(chunk, start, end, run)) return
 
@@ -243,7 +240,7 @@ function publisher(
 export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
   let messages = 0
   let bytes = 0
-  client.receive(subscribedSubject(plan), {
+  client.receive(getSubjectFilter(plan), {
     message({headersStart, end}: Frame) {
       if (!client.run || messages >= client.run.share.count) return
       messages++

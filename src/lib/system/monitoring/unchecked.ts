@@ -30,11 +30,10 @@ export function findUnchecked(links: Links[], answered: ServerInfo[], cluster?: 
   const gateways = cluster ? [] : links.flatMap(listGateways)
   const clusters = new Set(gateways.filter(({id}) => !known.has(id)).map(({name}) => name))
 
-  return [
-    ...[...names].toSorted(),
-    ...(unnamed > 0 ? [counted(unnamed, 'unnamed server')] : []),
-    ...[...clusters].toSorted().map((name) => `servers of cluster ${name}`),
-  ]
+  const unchecked = [...names].sort()
+  if (unnamed > 0) unchecked.push(counted(unnamed, 'unnamed server'))
+  for (const name of [...clusters].sort()) unchecked.push(`servers of cluster ${name}`)
+  return unchecked
 }
 
 function listMetaMembers({variables}: Links): string[] {
