@@ -56,8 +56,6 @@ type Request = {
   wait?: number
   /** Selects the responses to print. */
   wanted?: (answer: Answer) => boolean
-  /** Receives each printed response. */
-  onAnswer?: (answer: Answer) => void
 }
 
 /** Base of the commands of `server request`, which print the response of each server. */
@@ -66,7 +64,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
   protected async request(
     kind: EndpointKind,
     flags: RequestFlags,
-    {options = {}, wait, wanted, onAnswer}: Request = {},
+    {options = {}, wait, wanted}: Request = {},
   ): Promise<void> {
     const {limit, offset} = flags
     const isPaged = 'list' in KINDS[kind]
@@ -93,7 +91,6 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       // Archives may have indented JSON.
       const {text} = answer
       write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
-      onAnswer?.(answer)
     })
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
     complete(undefined, faults, printed.size)

@@ -9,7 +9,8 @@ import {inboxPrefix} from '../wire/internals.ts'
 import {checkLiveness} from '../wire/liveness.ts'
 import {type Answer, type Fault, isFault, NO_ANSWER, readAnswer, type ServerInfo} from './answer.ts'
 import {Census} from './census.ts'
-import {askServer, isBeyondEnd, nextPage} from './requests.ts'
+import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
+import {askServer} from './requests.ts'
 import {
   describeFaults,
   getRequestSubject,
@@ -85,8 +86,8 @@ class Broadcast {
   private readonly done = new Set<string>()
   /** Ids of servers with a first page. */
   private readonly begun = new Set<string>()
-  /** Offset and start time of each request, by the last token of its reply subject. */
-  private readonly requests = new Map<string, {offset: number; sent: number}>()
+  /** Page and start time of each request, by the last token of its reply subject. */
+  private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
   /** Servers that get a separate request, and how many of them were sent one. */
   private readonly queue: ServerInfo[] = []
   private asked = 0
@@ -169,16 +170,16 @@ class Broadcast {
   private request(
     subject: string,
     options: object,
-    offset: number,
+    page: PageOptions,
     token = String(this.requests.size),
   ): void {
-    this.requests.set(token, {offset, sent: performance.now()})
-    this.nc.publish(subject, toJson(options), {reply: `${this.inbox}.${token}`})
+    this.requests.set(token, {page, sent: performance.now()})
+    this.nc.publish(subject, toJson({...options, ...page}), {reply: `${this.inbox}.${token}`})
   }
 
   private askAll(): void {
     const {kind, options = {}, select = {}} = this.question
-    this.request(getRequestSubject(kind), withSelection(options, select), 0)
+    this.request(getRequestSubject(kind), withSelection(options, select), {})
     this.checkPermission()
   }
 
@@ -190,7 +191,7 @@ class Broadcast {
 
       this.asked++
       const {id} = next
-      this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, 0, id)
+      this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, {}, id)
     }
   }
 
@@ -198,7 +199,7 @@ class Broadcast {
     if (this.isOver) return
 
     const token = message.subject.slice(this.inbox.length + 1)
-    const {offset, sent} = this.requests.get(token) ?? {offset: 0, sent: this.started}
+    const {page, sent} = this.requests.get(token) ?? {page: {}, sent: this.started}
     const now = performance.now()
 
     if (message.data.length === 0 && message.headers?.code === 503) {
@@ -207,7 +208,7 @@ class Broadcast {
       this.last = now - this.started
       const answer = readAnswer(message.string(), now - sent)
       if (token === PING_REPLY) this.takePing(answer)
-      else this.takeAnswer(answer, offset)
+      else this.takeAnswer(answer, page)
     }
 
     this.askNext()
@@ -231,24 +232,25 @@ class Broadcast {
     if (token === PING_REPLY) this.askAll()
   }
 
-  private takeAnswer(answer: Answer | Fault, offset: number): void {
+  private takeAnswer(answer: Answer | Fault, page: PageOptions): void {
     if (isFault(answer)) {
       this.faults.push(answer)
       return
     }
 
     const {server, data} = answer
-    const {select = {}, kind, options} = this.question
+    const {select = {}, kind, options = {}} = this.question
     if (!isSelected(server, select)) return
     // Ignore duplicates.
-    if (this.done.has(server.id) || (offset === 0 && this.begun.has(server.id))) return
+    if (this.done.has(server.id) || (isFirstPage(page) && this.begun.has(server.id))) return
 
     this.begun.add(server.id)
-    const next = nextPage(this.question, data, offset)
-    if (next === undefined) this.done.add(server.id)
-    else this.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, {...options, offset: next}, next)
+    const {isUsed, next, problem} = planNextPage(this.question, data, page)
+    if (next) this.request(`$SYS.REQ.SERVER.${server.id}.${kind}`, options, next)
+    else this.done.add(server.id)
 
-    if (!isBeyondEnd(this.question, data, offset)) this.read(answer)
+    if (problem) this.faults.push({server: server.name, problem})
+    if (isUsed) this.read(answer)
   }
 
   private isComplete(): boolean {

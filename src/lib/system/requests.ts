@@ -1,6 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {readInteger} from '../base/integers.ts'
 import {isObject, parseJson, toJson} from '../base/json.ts'
 import type {Json} from '../jetstream/api.ts'
 import {
@@ -13,7 +12,8 @@ import {
   STOPPED,
 } from './answer.ts'
 import {conform} from './conform.ts'
-import {KINDS, type KindFacts, type Question} from './servers.ts'
+import {type PageOptions, planNextPage} from './paging.ts'
+import type {Question} from './servers.ts'
 
 /**
  * Requests monitoring data from one server, page by page to limit memory. A server that is too old
@@ -34,10 +34,10 @@ export async function* askServer(
   }
 
   const {kind, options = {}} = question
-  for (let offset: number | undefined = 0; offset !== undefined; ) {
+  for (let page: PageOptions | undefined = {}; page; ) {
     let answer: Answer | Fault
     try {
-      answer = await ask(kind, offset === 0 ? options : {...options, offset})
+      answer = await ask(kind, {...options, ...page})
     } catch (error) {
       const problem = describeFailure(error as Error)
       // An old server has no responder for a new endpoint, but does answer VARZ.
@@ -51,44 +51,16 @@ export async function* askServer(
       return
     }
 
-    if (!isBeyondEnd(question, answer.data, offset)) yield answer
-    offset = nextPage(question, answer.data, offset)
+    const {isUsed, next, problem} = planNextPage(question, answer.data, page)
+    if (isUsed) yield answer
+    if (problem) yield {server: name, problem}
+    page = next
   }
 }
 
 function describeFailure(error: Error): string {
   if ((error.cause as Error | undefined)?.name === 'NoResponders') return STOPPED
   return error.name === 'TimeoutError' ? NO_ANSWER : describeError(error).message
-}
-
-/**
- * The offset of the next page of a list; undefined after the last page.
- *
- * @param offset of the current page
- */
-export function nextPage(
-  {kind, onePage, options = {}}: Question,
-  data: Json,
-  offset: number,
-): number | undefined {
-  const {list, total}: KindFacts = KINDS[kind]
-  // A request for one account or connection lists only that one, whatever the total is.
-  if (!list || onePage || (kind === 'JSZ' && 'account' in options) || 'cid' in options) {
-    return undefined
-  }
-
-  const entries = data[list]
-  if (!Array.isArray(entries) || entries.length === 0) return undefined
-
-  const next = offset + entries.length
-  return next < readInteger(data[total!]) ? next : undefined
-}
-
-/** Whether a page is empty because the total also counts filtered entries. */
-export function isBeyondEnd({kind}: Question, data: Json, offset: number): boolean {
-  const {list = ''}: KindFacts = KINDS[kind]
-  const entries = data[list]
-  return offset > 0 && Array.isArray(entries) && entries.length === 0
 }
 
 /**

@@ -258,11 +258,36 @@ describe('subscriptions --detail', () => {
   test('fails if the list is incomplete, and --limit completes it', async () => {
     const nats = await startWithSubscriptions(100_001)
     const patient = `${line} --timeout 1m`
-    await nats.fails(patient, 9, 'the list ends after 100,000 subscriptions of BUSY')
+    await nats.fails(patient, 9, 'BUSY: its list ends after 100,000 entries')
     const {stdout, code} = await nats(`${patient} --limit 200000`)
     expect([code, listSubjects(stdout).length]).toEqual([0, 100_001])
   })
 })
+
+test.each(['2.9', '2.10', 'newest'] as const)(
+  'each of more than 1,024 JetStream accounts is listed once on server %s',
+  async (version) => {
+    const accounts = Array.from({length: 1100}, (_, i) => `A${i} { jetstream: enabled }`)
+    const config = `system_account: SYS
+      accounts { SYS { users: [{user: sys, password: p}] }\n${accounts.join('\n')} }`
+    const {nats, httpUrl} = await startServer({version, config, jetstream: true, http: true})
+    const cwd = temporaryFolder()
+    const login = '--user sys --password p --timeout 1m'
+    const parts = '--no-server-profiles --no-account-endpoints'
+    expect(await nats(`audit gather -o all.zip ${parts} ${login}`, {cwd})).toMatchObject({code: 0})
+
+    const sources = [
+      `--accounts ${login}`,
+      `--accounts --monitor ${httpUrl} --timeout 1m`,
+      '--archive all.zip',
+    ]
+    for (const source of sources) {
+      const {stdout, code} = await nats(`server request jetstream ${source}`, {cwd})
+      const names = stdout.match(/"name":"A\d+"/g) ?? []
+      expect([code, names.length, new Set(names).size], source).toEqual([0, 1100, 1100])
+    }
+  },
+)
 
 test('jetstream --leader and --stream-leader select servers', async () => {
   expect(await documents('jetstream --leader')).toHaveLength(1)

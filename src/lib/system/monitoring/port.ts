@@ -4,7 +4,7 @@ import type {Json} from '../../jetstream/api.ts'
 import type {Answer, ServerInfo} from '../answer.ts'
 import {toStatistics} from '../archived-answers.ts'
 import {conform, texts} from '../conform.ts'
-import {isBeyondEnd, nextPage} from '../requests.ts'
+import {type PageOptions, planNextPage} from '../paging.ts'
 import type {EndpointKind, Question} from '../servers.ts'
 import {AddressError, type HttpOptions} from './http.ts'
 import {type Page, readPage} from './pages.ts'
@@ -62,15 +62,17 @@ export class MonitoringPort {
       return
     }
 
-    for (let offset: number | undefined = 0; offset !== undefined; ) {
-      const page = await this.read(kind, offset === 0 ? options : {...options, offset})
+    for (let part: PageOptions | undefined = {}; part; ) {
+      const page = await this.read(kind, {...options, ...part})
       // Since 2.10, the system account gets the status as a field.
       if (kind === 'HEALTHZ' && !/^2\.\d\./.test(this.server.ver)) {
         page.data.status_code = page.status
       }
 
-      if (!isBeyondEnd(question, page.data, offset)) yield this.toAnswer(page)
-      offset = nextPage(question, page.data, offset)
+      const {isUsed, next, problem} = planNextPage(question, page.data, part)
+      if (isUsed) yield this.toAnswer(page)
+      if (problem) throw new AddressError(problem)
+      part = next
     }
   }
 

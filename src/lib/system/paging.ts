@@ -1,0 +1,61 @@
+import {readInteger} from '../base/integers.ts'
+import type {Json} from '../jetstream/api.ts'
+import {number} from '../output/human.ts'
+import {KINDS, type KindFacts, type Question} from './servers.ts'
+
+/** The options that select a part of a list. The first request has none. */
+export type PageOptions = {offset?: number; limit?: number}
+
+/** What to do with a response. */
+type PageStep = {
+  /** False if the response is not a part of the result. */
+  isUsed: boolean
+  /** The next request; undefined after the last page. */
+  next?: PageOptions
+  /** Why the list is incomplete. */
+  problem?: string
+}
+
+/** The longest list that is requested at once. For subscriptions this is about 10 MB. */
+const MAX_ENTRIES = 100_000
+
+export const isFirstPage = ({offset, limit}: PageOptions): boolean =>
+  offset === undefined && limit === undefined
+
+/**
+ * Decides how to get the rest of a list. Pages of a list that the server does not sort would repeat
+ * some entries and omit others, so such a list is requested again as a whole.
+ *
+ * @param data the response to the request for `page`
+ */
+export function planNextPage(question: Question, data: Json, page: PageOptions): PageStep {
+  const {kind} = question
+  const {list = '', total = ''}: KindFacts = KINDS[kind]
+  const entries = data[list]
+  if (!isPaged(question) || !Array.isArray(entries)) return {isUsed: true}
+
+  // A page can be empty because the total also counts filtered entries.
+  if (entries.length === 0) return {isUsed: page.offset === undefined}
+
+  if (page.limit !== undefined) {
+    if (entries.length < page.limit) return {isUsed: true}
+    return {isUsed: true, problem: `its list ends after ${number(page.limit)} entries`}
+  }
+
+  const end = (page.offset ?? 0) + entries.length
+  // For subscriptions, the total of 2.9 and 2.10 is the length of the page.
+  const hasMore = kind === 'SUBSZ' ? end >= readInteger(data.limit) : end < readInteger(data[total])
+  if (!hasMore) return {isUsed: true}
+
+  const isUnsorted = kind === 'SUBSZ' || (kind === 'JSZ' && isFirstPage(page) && !isSorted(entries))
+  if (isUnsorted) return {isUsed: false, next: {limit: MAX_ENTRIES}}
+  return {isUsed: true, next: {offset: end}}
+}
+
+/** A request for one account or connection lists only that one, whatever the total is. */
+const isPaged = ({kind, onePage, options = {}}: Question): boolean =>
+  !onePage && !(kind === 'JSZ' && 'account' in options) && !('cid' in options)
+
+/** Older servers sort the accounts of all pages except the first. */
+const isSorted = (accounts: ({id?: string} | null)[]): boolean =>
+  accounts.every((account, i) => (accounts[i - 1]?.id ?? '') <= (account?.id ?? ''))
