@@ -278,6 +278,17 @@ test('--write-config saves settings without connecting, and flags override them'
   ])
 })
 
+test('with NATS_COMPAT=go, an unknown field of --config is a warning', async () => {
+  const cwd = temporaryFolder()
+  writeFileSync(join(cwd, 'old.json'), '{"stream": false, "details": false}')
+  const line = 'audit gather --config old.json --write-config new.json --json'
+  const {stdout, stderr, code} = await system.nats(line, {cwd, env: {NATS_COMPAT: 'go'}})
+
+  expect(code).toBe(0)
+  expect(stderr).toContain('unknown field "stream" is ignored')
+  expect(JSON.parse(stdout).settings).toMatchObject({streams: true, details: false})
+})
+
 test.each([
   ['{', 'it is not valid JSON'],
   ['[]', 'the content must be an object'],

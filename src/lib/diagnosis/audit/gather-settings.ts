@@ -1,3 +1,4 @@
+import {followsGoClient} from '../../base/compat.ts'
 import {UsageError} from '../../base/errors.ts'
 import {isObject, parseJson, toJson} from '../../base/json.ts'
 import {quote} from '../../base/text.ts'
@@ -5,6 +6,7 @@ import {parseCount, parseDuration} from '../../base/units.ts'
 import {Flags, type Given, text, valueFlag, withFallbacks} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
 import {goDuration} from '../../output/human.ts'
+import {writeWarning} from '../../output/warning.ts'
 import {selection} from '../../system/flags.ts'
 
 /* The settings of `audit gather`: flags first, then the file of --config, then the defaults. */
@@ -235,7 +237,12 @@ function mergeFields<T extends object>(
     if (field === '$schema' || field.startsWith('_')) continue
 
     const name = [...path, field].join('.')
-    if (!Object.hasOwn(defaults, field)) throw fail(`unknown field ${quote(name)}`)
+    if (!Object.hasOwn(defaults, field)) {
+      const error = fail(`unknown field ${quote(name)}`)
+      if (!followsGoClient()) throw error
+      writeWarning(`${error.message} is ignored, as in the Go client`)
+      continue
+    }
     if (value === null) continue
 
     const standard = merged[field]
