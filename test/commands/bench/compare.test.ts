@@ -76,6 +76,23 @@ describe('a comparison', () => {
     expect(readFileSync(join(cwd, 'a.html'), 'utf8').includes('not measured')).toBe(!isMeasured)
   })
 
+  test.for([
+    ['sub', undefined, false],
+    ['js ordered', undefined, false],
+    ['js pub async', undefined, false],
+    ['js pub async', true, true],
+    ['js consume', undefined, true],
+    ['pubsub', undefined, true],
+  ] as const)('asserts on duplicates only if counted: %s %s', async ([kind, dedup, isCounted]) => {
+    const result = createResult(kind)
+    const plan = dedup ? {...result.plan, stream: {name: 'S', dedup}} : result.plan
+    const cwd = folderWith({'a.json': {...result, plan}})
+    const {stderr, code} = await nats('bench compare a.json --assert duplicates==0', {cwd})
+
+    expect(code).toBe(isCounted ? 0 : 10)
+    expect(stderr.includes('duplicates was not measured')).toBe(!isCounted)
+  })
+
   test('needs several runs for significance', async () => {
     const cwd = folderWith({'a.json': requests([1000]), 'b.json': after})
     const {stdout} = await nats('bench compare a.json b.json', {cwd})

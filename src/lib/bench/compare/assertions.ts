@@ -2,6 +2,7 @@ import {UsageError} from '../../base/errors.ts'
 import type {Integer} from '../../base/integers.ts'
 import {quote} from '../../base/text.ts'
 import {parseBytes, parseDecimal, parseDuration} from '../../base/units.ts'
+import {countsDuplicates} from '../kinds/index.ts'
 import {
   FIGURES,
   type FigureName,
@@ -91,6 +92,12 @@ export function parseAssertion(text: string): Assertion {
 
 type Finding = {assertion: string; held: boolean; found?: number; wanted?: number; ratio?: number}
 
+/** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
+function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
+  if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
+  return summarizeFigure(result, name)?.value
+}
+
 /**
  * Checks an assertion.
  *
@@ -101,8 +108,8 @@ export function check(
   result: BenchmarkResult,
   first: BenchmarkResult,
 ): Finding {
-  const found = summarizeFigure(result, name)?.value
-  const base = relative ? summarizeFigure(first, name)?.value : undefined
+  const found = readFigure(result, name)
+  const base = relative ? readFigure(first, name) : undefined
   if (found === undefined || (relative && base === undefined)) {
     return {assertion: text, held: false, found}
   }

@@ -58,6 +58,9 @@ export type BenchmarkPlan = {kind: BenchKindName} & BenchmarkSettings
 export const measuresLoss = (plan: BenchmarkPlan): boolean =>
   kinds[plan.kind].measuresLoss?.(plan) ?? false
 
+export const countsDuplicates = (plan: BenchmarkPlan): boolean =>
+  measuresLoss(plan) || (kinds[plan.kind].countsDuplicates?.(plan) ?? false)
+
 /** The title of the publishers or subscribers of a kind that has both. */
 export const getGroupTitle = (kind: BenchKindName, role: ClientRole): string =>
   `${kinds[kind].groupTitle ?? 'Core NATS'} ${role}`

@@ -23,6 +23,7 @@ export const jsFetch: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
     consumer: planConsumer(options),
     batch: getBatchSize(options),
   }),
+  countsDuplicates: () => true,
   setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
   facts: ['consumer'],
   workload: async (options) => (await import('../workload/consume.ts')).fetchMessages(options),

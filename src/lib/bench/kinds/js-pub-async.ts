@@ -12,6 +12,7 @@ export const jsPubAsync: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     ...batch('Maximum unacknowledged messages of a client'),
   }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
+  countsDuplicates: ({stream}) => stream?.dedup === true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) =>
     (await import('../workload/js-publish.ts')).publishToStream(options, options.plan.batch),

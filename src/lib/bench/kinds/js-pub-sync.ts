@@ -9,6 +9,7 @@ export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags(publishToStream),
   settings: (options) => ({stream: planStream(options)}),
+  countsDuplicates: ({stream}) => stream?.dedup === true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context),
   workload: async (options) =>
     (await import('../workload/js-publish.ts')).publishToStream(options, 1),

@@ -55,6 +55,8 @@ export type BenchmarkKind<Has extends SettingName = never> = {
 
   /** Whether the clients detect lost messages. Otherwise reports say `not measured`. */
   measuresLoss?(plan: BenchmarkSettings): boolean
+  /** Whether the clients count duplicates, although they do not detect loss. */
+  countsDuplicates?(plan: BenchmarkSettings): boolean
   /** The clients only receive: --size is the expected size. */
   receives?: true
   /** The subject can have wildcards. */
