@@ -8,8 +8,10 @@ import {connect, createInbox} from '@nats-io/transport-node'
 
 const [mode, url, stream, file] = process.argv.slice(2)
 const nc = await connect({servers: url})
+// A server that writes gigabytes can pause for longer than the default of one second.
+const timeout = 60_000
 const api = async (subject, payload) =>
-  (await nc.request(`$JS.API.${subject}`, JSON.stringify(payload))).json()
+  (await nc.request(`$JS.API.${subject}`, JSON.stringify(payload), {timeout})).json()
 
 const modes = {
   async cat() {
@@ -50,9 +52,9 @@ const modes = {
     const description = JSON.parse(readFileSync(`${file}.json`, 'utf8'))
     const {deliver_subject: subject} = await api(`STREAM.RESTORE.${stream}`, description)
     for await (const chunk of createReadStream(file, {highWaterMark: 512 * 1024})) {
-      await nc.request(subject, chunk)
+      await nc.request(subject, chunk, {timeout})
     }
-    await nc.request(subject, '', {timeout: 60_000})
+    await nc.request(subject, '', {timeout})
   },
 
   async streams() {
