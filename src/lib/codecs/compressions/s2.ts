@@ -1,3 +1,4 @@
+import crc32c from 'crc-32/crc32c.js'
 import {SnappyCompressor} from 'snappyjs/snappy_compressor.js'
 import type {Compression} from '../codec.ts'
 import {tooLarge} from './limit.ts'
@@ -223,16 +224,8 @@ class Input {
   }
 }
 
-const CRC_TABLE = Uint32Array.from({length: 256}, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1
-  return crc
-})
-
 /** The masked CRC-32C of Snappy's framing format. */
 function checksum(data: Uint8Array): number {
-  let crc = -1
-  for (let i = 0; i < data.length; i++) crc = CRC_TABLE[(crc ^ data[i]!) & 0xff]! ^ (crc >>> 8)
-  crc = ~crc >>> 0
+  const crc = crc32c.buf(data)
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
