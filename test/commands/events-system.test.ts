@@ -93,6 +93,9 @@ test('shows events of streams, consumers and messages', async () => {
   await create('C', {})
   await deliver('C')
   await heard.app.waitFor('stdout', /\[Max Deliveries\] ORDERS > C: message 1, delivered 1 time\n/)
+
+  // On a busy machine, the short ack wait could end before the next acknowledgements.
+  await create('C', {ack_wait: 300e9})
   await deliver('C', '-NAK')
   await deliver('C', '+TERM bad order')
   await deliver('C', '+ACK')
@@ -108,10 +111,12 @@ test('shows events of streams, consumers and messages', async () => {
   await app.api('CONSUMER.UNPIN.ORDERS.P', {group: 'g'})
 
   const cwd = temporaryFolder()
-  await as('app')('stream backup ORDERS backup', {cwd})
+  await as('app').json('stream backup ORDERS backup', {cwd})
   await app.api('CONSUMER.DELETE.ORDERS.P')
   await app.nc.request('$JS.API.STREAM.INFO.NOSUCH')
   await app.createStream('BATCH', {allow_atomic: true})
+  // Until the server of this connection knows the stream, it drops messages for it.
+  await app.storeNumbers('batch.a', 1)
 
   // The second message is missing.
   for (const number of ['1', '3']) {
@@ -123,7 +128,8 @@ test('shows events of streams, consumers and messages', async () => {
   }
 
   await app.api('STREAM.DELETE.ORDERS')
-  await as('app')('stream restore backup', {cwd})
+  await until(async () => (await as('app')('stream info ORDERS')).code === 3)
+  await as('app').json('stream restore backup', {cwd})
 
   // A server may delete a stream without sending the event.
   await until(async () => {
@@ -154,7 +160,9 @@ test('shows events of streams, consumers and messages', async () => {
     /\[Restore Start\] ORDERS$/,
     /\[Restore End\] ORDERS: \d+ B in \S+$/,
   ]
-  for (const line of lines) await heard.app.waitFor('stdout', new RegExp(line.source, 'm'))
+  const listMissing = () =>
+    lines.filter(({source}) => !RegExp(source, 'm').test(heard.app.stdout()))
+  await expect.poll(listMissing, {timeout: 100_000}).toEqual([])
 })
 
 test('shows events of services', async () => {
