@@ -131,7 +131,12 @@ testScenarios([
 
       // The old ids of N3 do not hide another failure.
       await servers[1]!.kill()
-      await nats.fails('server list --timeout 2s', 9, '2 of 3 servers answered: N2: it did not')
+      await nats.fails('server list --timeout 2s', 9, 'N2: it did not answer')
+
+      // If N2 was the meta leader, the count is exact once there is a new one.
+      await expect
+        .poll(() => nats('server list --timeout 2s'))
+        .toMatchObject({code: 9, stderr: expect.stringContaining('2 of 3 servers answered')})
     },
   },
 ])

@@ -27,7 +27,17 @@ describe('a cluster of four', () => {
   })
 
   const server = (name: string) => system.servers.find((one) => one.name === name)!
-  const leaderOf = async (subject: string) => (await client.api(subject)).cluster.leader as string
+
+  /** Waits for a leader and the end of a move. While the leader changes, nothing responds. */
+  async function leaderOf(subject: string): Promise<string> {
+    let leader = ''
+    await until(async () => {
+      const info = await client.api(subject).catch(() => undefined)
+      leader = info?.cluster.leader ?? ''
+      return leader !== '' && !info.cluster.desired
+    })
+    return leader
+  }
 
   /** Publishes until it is stopped, and then checks that each acknowledged message is stored. */
   function startPublisher(stream: string) {
@@ -110,7 +120,7 @@ describe('a cluster of four', () => {
     await client.api('STREAM.UPDATE.PINNED', {...config, placement: undefined})
     const checkOrders = startPublisher('ORDERS')
     await system.app.json('stream edit PINNED --tag pair --force')
-    await until(async () => !(await client.api('STREAM.INFO.PINNED')).cluster.desired)
+    await until(async () => ['N3', 'N4'].includes(await leaderOf('STREAM.INFO.PINNED')))
     const source = await leaderOf('STREAM.INFO.PINNED')
     const target = server(source === 'N4' ? 'N3' : 'N4')
     const checkPinned = startPublisher('PINNED')
