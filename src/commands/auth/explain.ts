@@ -54,7 +54,7 @@ export default class AuthExplain extends NatsCommand {
   }
 }
 
-/** A target that is not a file is taken for a context, which misleads if it is named like a file. */
+/** A missing file is looked up as a context, whose error would mislead. */
 function explainMissingFile(target: string, cause: unknown): unknown {
   const isFileName = /[/\\]|\.(creds|jwt)$/.test(target)
   if (!isFileName || contextNames().includes(target)) return cause

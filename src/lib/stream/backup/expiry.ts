@@ -16,13 +16,13 @@ export function describeExpiry(
   {config, state}: BackupDescription,
   expired: number | undefined,
 ): string | undefined {
-  const messages = expired === undefined ? estimateExpired(config, state) : countExpired(expired)
+  if (expired === 0) return undefined
+
+  const messages = expired ? counted(expired, 'message') : estimateExpired(config, state)
   if (!messages) return undefined
 
   return `WARNING: Stream ${config.name}: its maximum age of ${span(config.max_age ?? 0)} deletes ${messages} of the backup at once; to keep them, restore the stream with a higher max_age in --config`
 }
-
-const countExpired = (count: number) => (count > 0 ? counted(count, 'message') : undefined)
 
 function estimateExpired(config: StreamConfig, state: StreamState): string | undefined {
   const isExpired = (time: unknown) =>

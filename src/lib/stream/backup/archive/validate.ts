@@ -19,7 +19,7 @@ export type ValidateHooks = Pick<ReadOptions, 'onRead'> & {
 }
 
 /**
- * Reads a whole archive of nats-server 2.15, and counts its messages as a stream with `config` would.
+ * Reads a whole archive of nats-server 2.15, and counts its messages and consumers.
  *
  * @throws CliError that names the last good entry; also for the older format (see `isNewFormat`)
  */
