@@ -161,7 +161,7 @@ export class MessageView implements View {
     const count = Math.max(1, size.height - 1)
     const place = shown === 'next' ? {from: {sequence: await this.options.next!()}} : shown
     const state = await streamState(api, stream)
-    const {firstSequence, lastSequence, messages, retention} = state
+    const {firstSequence, lastSequence, messages} = state
     const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
     if (wanted === this.shown && !this.isOld) return
 
@@ -179,7 +179,7 @@ export class MessageView implements View {
     if (messages > 0 && !('sequence' in start && start.sequence > lastSequence)) {
       await readSlice(
         api,
-        {stream, subjects, start, end: lastSequence, retention},
+        {stream, subjects, start, end: lastSequence, state},
         {message},
         {warn() {}},
       )

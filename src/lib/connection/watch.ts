@@ -43,8 +43,8 @@ export function watchLife(connection: NatsConnection, events: LifeEvents): () =>
 
 type WatchedWork = Omit<LifeEvents, 'closed'> & {
   interrupt?: AbortSignal
-  /** Called regularly, to notice missing responses. */
-  check?(): void
+  /** Called regularly, to notice missing responses. An error ends the work. */
+  check?(): unknown
   /** Milliseconds between the checks. */
   interval?: number
 }
@@ -64,7 +64,8 @@ export async function whileConnected(
   const closed = () =>
     fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchLife(connection, {...events, closed})
-  const timer = check && setInterval(check, interval)
+  const runCheck = async () => check?.()
+  const timer = check && setInterval(() => runCheck().catch(fail), interval)
   let end = () => {}
   const interrupted = new Promise<void>((resolve) => {
     end = resolve

@@ -42,6 +42,8 @@ export const findRefusedRequest = (error: ApiError): RefusedRequest | undefined 
 /** An object as the server sent it, including fields that are unknown here. */
 export type Json = {[field: string]: unknown}
 
+type ApiOptions = {domain?: string; prefix?: string; timeout: number; signals?: AbortSignal[]}
+
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
 export class JetStreamApi {
   readonly connection: NatsConnection
@@ -49,15 +51,29 @@ export class JetStreamApi {
   readonly prefix: string
   /** In milliseconds. */
   readonly timeout: number
+  private readonly signals: AbortSignal[]
 
   /** @param options.prefix takes precedence over the domain */
-  constructor(
-    connection: NatsConnection,
-    {domain, prefix, timeout}: {domain?: string; prefix?: string; timeout: number},
-  ) {
+  constructor(connection: NatsConnection, {domain, prefix, timeout, signals = []}: ApiOptions) {
     this.connection = connection
     this.prefix = prefix || (domain ? `$JS.${domain}.API` : '$JS.API')
     this.timeout = timeout
+    this.signals = signals
+  }
+
+  /**
+   * The same API for work that can be abandoned. After the signal, it sends nothing and returns no
+   * response: it throws the reason.
+   */
+  until(signal: AbortSignal): JetStreamApi {
+    const {connection, prefix, timeout, signals} = this
+    return new JetStreamApi(connection, {prefix, timeout, signals: [...signals, signal]})
+  }
+
+  /** The same API without the signals of `until`, for cleaning up. */
+  get unaborted(): JetStreamApi {
+    const {connection, prefix, timeout} = this
+    return new JetStreamApi(connection, {prefix, timeout})
   }
 
   /** Whether this may be the API of another domain or account. */
@@ -121,7 +137,12 @@ export class JetStreamApi {
     }
 
     const body = payload === undefined ? '' : toJson(payload)
-    const send = (remaining: number) => this.connection.request(full, body, {timeout: remaining})
+    const send = async (remaining: number) => {
+      this.throwIfAborted()
+      // nats.js refuses a timeout below 1 ms.
+      const options = {timeout: Math.max(1, remaining)}
+      return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
+    }
     try {
       return await (canRepeat ? sendRepeatedly(send, timeout) : send(timeout))
     } catch (error) {
@@ -136,6 +157,10 @@ export class JetStreamApi {
    */
   list<T>(subject: string, key: string, payload: object = {}): Promise<Listing<T>> {
     return collectPages<T>((offset) => this.request(subject, {...payload, offset}), key)
+  }
+
+  private throwIfAborted(): void {
+    for (const signal of this.signals) signal.throwIfAborted()
   }
 
   private explain(error: Error, subject: string, timeout: number): Error {
@@ -175,12 +200,12 @@ async function sendRepeatedly(
   let timer: NodeJS.Timeout | undefined
   try {
     return await new Promise((resolve, reject) => {
-      const attempt = () => {
+      // The first request is sent even without time left, because only its timeout ends the wait.
+      send(timeout).then(resolve, reject)
+      timer = setInterval(() => {
         const left = end - performance.now()
         if (left > 0) send(left).then(resolve, reject)
-      }
-      timer = setInterval(attempt, REPEAT_MS)
-      attempt()
+      }, REPEAT_MS)
     })
   } finally {
     clearInterval(timer)

@@ -3,14 +3,12 @@ import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
 import {cut} from '../base/text.ts'
 import type {Printing} from '../codecs/printing.ts'
-import {ifPermitted} from '../jetstream/api.ts'
 import type {Bucket} from '../jetstream/bucket/keys.ts'
-import {followNewest} from '../jetstream/newest.ts'
 import {localSecond, writeMessages} from '../jetstream/output.ts'
 import type {Start} from '../jetstream/read/position.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import type {ReadContext} from '../jetstream/read/slice.ts'
-import {streamState} from '../jetstream/read/start.ts'
+import {toSequenceRange} from '../jetstream/read/start.ts'
 import {dateTime, number} from '../output/human.ts'
 import {type Span, styled} from '../output/sanitize.ts'
 import {OutputStream} from '../output/stream.ts'
@@ -141,6 +139,12 @@ export async function renderKeys(bucket: Bucket, {keys, values, warn}: ListOptio
   return {table, count}
 }
 
+const WATCH_STARTS = {
+  newest: {lastPerSubject: true},
+  history: {sequence: 1},
+  updates: {new: true},
+} satisfies Record<string, Start>
+
 type WatchOptions = ReadContext & {
   keys: string[]
   /** Begin with the newest value of each key, all revisions, new changes only, or a revision. */
@@ -160,7 +164,7 @@ export async function watchKeys(
   options: WatchOptions,
 ): Promise<void> {
   const {from, keys, warn} = options
-  const {api, stream} = bucket
+  const {api, stream, info} = bucket
 
   const {subjects, wanted} = keyFilter(bucket, keys)
   const message: Receiver['message'] = (frame, delivered) => {
@@ -168,28 +172,13 @@ export async function watchKeys(
     if (entry && wanted?.(entry.key) !== false) show(entry)
   }
 
-  const watch = async (receiver: Receiver) => {
-    const read = (start: Start) => readSlice(api, {stream, subjects, start}, receiver, options)
-    if (from === 'updates') return read({new: true})
-
-    const state = await ifPermitted(streamState(api, stream))
-    if (from === 'newest') {
-      return followNewest(
-        api,
-        {stream, subjects},
-        state?.lastSequence ?? 'pending',
-        receiver,
-        options,
-      )
-    }
-    if (from === 'history') return read({sequence: 1})
-
-    if (state && from < state.firstSequence) {
-      warn(`Revision ${from} is not stored any more: the first one is ${state.firstSequence}`)
-    }
-
-    return read({sequence: from})
+  const state = info && toSequenceRange(info)
+  const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
+  if (state && typeof from !== 'string' && from < state.firstSequence) {
+    warn(`Revision ${from} is not stored any more: the first one is ${state.firstSequence}`)
   }
 
-  await writeMessages(output, message, (receiver) => ofReading(bucket, watch(receiver)))
+  await writeMessages(output, message, (receiver) =>
+    ofReading(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options)),
+  )
 }

@@ -5,7 +5,7 @@ import {KV, noBucket} from '../jetstream/bucket/kind.ts'
 import {intercept, readNewest} from '../jetstream/newest.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
 import type {ReadContext} from '../jetstream/read/slice.ts'
-import {currentEnd} from '../jetstream/read/start.ts'
+import {currentEnd, toSequenceRange} from '../jetstream/read/start.ts'
 import type {Receiver} from '../wire/receiver.ts'
 import {type Entry, frameEntry, isValue, keyFilter} from './entry.ts'
 
@@ -28,7 +28,7 @@ export async function scanKeys(
   receiver: Receiver,
   {keys, headersOnly, ...context}: ScanOptions,
 ): Promise<number> {
-  const {api, stream} = bucket
+  const {api, stream, info} = bucket
   const {subjects, wanted} = keyFilter(bucket, keys)
   const seen = new KeyIndex()
   let count = 0
@@ -41,10 +41,8 @@ export async function scanKeys(
   })
 
   const isKnown = (subject: string) => seen.find(Buffer.from(subject)) >= 0
-  const lastSequence = bucket.info?.state.last_seq
-  const options = {...context, lastSequence}
-  const source = {stream, subjects, headersOnly, retention: bucket.info?.config.retention}
-  await ofReading(bucket, readNewest(api, source, inner, isKnown, options))
+  const source = {stream, subjects, headersOnly, state: info && toSequenceRange(info)}
+  await ofReading(bucket, readNewest(api, source, inner, isKnown, context))
   return count
 }
 
@@ -88,7 +86,7 @@ export async function readRevisions(
   const end =
     info?.state.last_seq ?? (await ofReading(bucket, currentEnd(api, stream, context.warn))).end
   if (end === 0) return
-  const slice = {stream, subjects, start: {sequence: 1}, end, retention: info?.config.retention}
+  const slice = {stream, subjects, start: {sequence: 1}, end, state: info && toSequenceRange(info)}
   await ofReading(bucket, readSlice(api, slice, receiver, context))
 }
 

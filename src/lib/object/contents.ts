@@ -1,10 +1,10 @@
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {OBJECT, ofBucket, toStreamName} from '../jetstream/bucket/kind.ts'
 import type {Announcement} from '../jetstream/loss/announcement.ts'
-import {followNewest, readNewest} from '../jetstream/newest.ts'
+import {readNewest} from '../jetstream/newest.ts'
 import {writeMessages} from '../jetstream/output.ts'
 import {readSlice} from '../jetstream/read/reader.ts'
-import type {ReadContext} from '../jetstream/read/slice.ts'
+import type {ReadContext, Slice} from '../jetstream/read/slice.ts'
 import {currentEnd} from '../jetstream/read/start.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
 import {decodeHeaders, omittedSize} from '../message/headers.ts'
@@ -174,11 +174,16 @@ export async function watchObjects(
   context: ReadContext,
 ): Promise<void> {
   const stream = toStreamName(OBJECT, bucket)
-  const {end} = await ofBucket(OBJECT, bucket, currentEnd(api, stream, context.warn))
-  const slice = {stream, subjects: [metaSubjects(bucket)]}
+  const {state} = await ofBucket(OBJECT, bucket, currentEnd(api, stream, context.warn))
+  const slice: Slice = {
+    stream,
+    subjects: [metaSubjects(bucket)],
+    start: {lastPerSubject: true},
+    state,
+  }
   await writeMessages(
     output,
     (frame, delivered) => show(readStored(bucket, frame, delivered)),
-    (receiver) => followNewest(api, slice, end, receiver, context),
+    (receiver) => readSlice(api, slice, receiver, context),
   )
 }

@@ -146,7 +146,7 @@ export async function resolveSlice(
     const state = await streamState(api, stream)
     const start = {sequence: await startOfLast(api, stream, subjects, last, state)}
     return follow
-      ? {...slice, start}
+      ? {...slice, start, state}
       : unlessEmpty({...slice, start, end: state.lastSequence}, state)
   }
 
@@ -168,5 +168,5 @@ function unlessEmpty(
   if (!state) return slice
   const isBeyond =
     'time' in start ? start.time > state.lastTime : typeof end !== 'string' && start.sequence > end!
-  return state.messages === 0 || isBeyond ? undefined : {...slice, retention: state.retention}
+  return state.messages === 0 || isBeyond ? undefined : {...slice, state}
 }

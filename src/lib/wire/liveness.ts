@@ -3,13 +3,15 @@ import {getProtocolHandler} from './internals.ts'
 import type {Transport} from './transport.ts'
 
 const INTERVAL_MS = 250
+/** The pauses between data that add up to a lost PING, in timeouts. */
+const MAX_PAUSES = 6
 
 /**
  * Disconnects from a server that does not answer a PING, so that nats.js reconnects. Every flush
  * sends a PING. A server is stuck if, for `timeout` milliseconds, it sent nothing and accepted none
  * of the bytes that were written before the PING. Later bytes do not count, because the operating
  * system accepts them even if the server is stuck. Nor does the time while this program does not
- * read.
+ * read. If only our direction is blocked, heartbeats still arrive, so the pauses between them count.
  *
  * @returns a function to call after each PING
  */
@@ -20,6 +22,9 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
   let written = 0
   let progress = 0
   let progressAt = 0
+  /** Milliseconds without progress since that PING. */
+  let pauses = 0
+  const interval = Math.min(INTERVAL_MS, Math.ceil(timeout / 4))
 
   const look = () => {
     const transport = handler.transport as Transport
@@ -30,6 +35,7 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
     if (handler.pongs[0] !== ping) {
       ping = handler.pongs[0]
       written = socket?.bytesWritten ?? 0
+      pauses = 0
     }
 
     const now = performance.now()
@@ -37,7 +43,11 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
     if (current !== progress || stream?.isPaused()) {
       progress = current
       progressAt = now
-    } else if (now - progressAt >= timeout) {
+      return
+    }
+
+    pauses += interval
+    if (now - progressAt >= timeout || pauses >= MAX_PAUSES * timeout) {
       stop()
       handler.dispatchStatus({type: 'staleConnection'})
       transport.disconnect()
@@ -53,7 +63,7 @@ export function watchPongs(handler: ProtocolHandler, timeout: number): () => voi
     if (timer || !handler.connected) return
     progress = 0
     progressAt = performance.now()
-    timer = setInterval(look, Math.min(INTERVAL_MS, Math.ceil(timeout / 4))).unref()
+    timer = setInterval(look, interval).unref()
   }
 }
 

@@ -40,6 +40,21 @@ export class Frame {
   get headers(): Buffer {
     return this.chunk.subarray(this.headersStart, this.start)
   }
+
+  /** A frame that stays valid. */
+  copy(): Frame {
+    const offset = this.subjectStart
+    const frame = new Frame()
+    frame.chunk = Buffer.from(this.chunk.subarray(offset, this.end))
+    frame.sid = this.sid
+    frame.subjectEnd = this.subjectEnd - offset
+    frame.replyStart = this.replyStart - offset
+    frame.replyEnd = this.replyEnd - offset
+    frame.headersStart = this.headersStart - offset
+    frame.start = this.start - offset
+    frame.end = this.end - offset
+    return frame
+  }
 }
 
 const isSeparator = (byte: number) => byte === SPACE || byte === TAB || byte === CR || byte === LF

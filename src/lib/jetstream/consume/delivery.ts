@@ -6,7 +6,7 @@ const DOT = 46
 /** `$JS.ACK.` */
 const PREFIX = Buffer.from('$JS.ACK.')
 /** Tokens of `$JS.ACK.stream.consumer.delivered.streamSeq.consumerSeq.timestamp.pending`. */
-const SHORT = 9
+export const SHORT_TOKENS = 9
 const MAX_TOKENS = 12
 
 /**
@@ -37,8 +37,8 @@ export class Delivery implements Delivered {
       if (chunk[i] === DOT) starts[count++] = i + 1
     }
 
-    if (count < SHORT) return false
-    const at = count === SHORT ? 5 : 7
+    if (count < SHORT_TOKENS) return false
+    const at = count === SHORT_TOKENS ? 5 : 7
     this.chunk = chunk
     this.deliveries = this.number(at - 1)
     this.sequence = this.integer(at)

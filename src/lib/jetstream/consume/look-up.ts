@@ -3,6 +3,7 @@ import {goDuration, number} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {consumerProblems} from '../consumer-health.ts'
 import {type ConsumerInfo, consumerInfo} from '../consumers.ts'
+import {SHORT_TOKENS} from './delivery.ts'
 
 /** Short, because messages may arrive while the program waits for the response. */
 const MAX_WAIT_MS = 1000
@@ -14,6 +15,8 @@ export type LookUp = {
   /** `ORDERS > DISPATCH` */
   name: string
   look(): Promise<ConsumerStatus>
+  /** Why the last status was `silent`. */
+  error?: unknown
   /**
    * The error for a deleted consumer.
    *
@@ -38,13 +41,37 @@ export function createConsumerLookup(
       (error) => {
         if (isNotFound(error)) return 'gone'
         isPermitted &&= !isDenied(error)
+        lookUp.error = error
         return isPermitted ? 'silent' : 'denied'
       },
     )
   }
 
   const gone = (received = '') => new NotFoundError(`consumer ${name} was deleted${received}`)
-  return {name, look, gone}
+  const lookUp: LookUp = {name, look, gone}
+  return lookUp
+}
+
+/**
+ * Returns a function that finds out whether the consumer of a reply subject (ADR-15) needs no
+ * acknowledgements. It asks once for each consumer, and returns false if that fails.
+ */
+export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promise<boolean> {
+  const answers = new Map<string, Promise<boolean>>()
+  return (reply) => {
+    const tokens = reply.split('.')
+    const [stream = '', consumer = ''] = tokens.slice(tokens.length > SHORT_TOKENS ? 4 : 2)
+    const key = `${stream}.${consumer}`
+
+    const ask = () =>
+      consumerInfo(api, stream, consumer).then(
+        ({config}) => config.ack_policy === 'none' || config.ack_policy === 'flow_control',
+        () => false,
+      )
+    const answer = answers.get(key) ?? ask()
+    answers.set(key, answer)
+    return answer
+  }
 }
 
 type Late = {

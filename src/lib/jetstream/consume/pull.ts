@@ -1,5 +1,5 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
-import {CliError, failure, type NotFoundError} from '../../base/errors.ts'
+import {CliError, ExitCode, failure, type NotFoundError} from '../../base/errors.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {bytes, number} from '../../output/human.ts'
@@ -10,6 +10,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
+import {createDisconnectedError, Outage} from '../outage.ts'
 import {Delivery} from './delivery.ts'
 import {createConsumerLookup, type LookUp, lateError} from './look-up.ts'
 import {PullRequests, planRequest, readPin} from './request.ts'
@@ -51,6 +52,7 @@ export class Pull implements Listener {
   private readonly delivery = new Delivery()
   private readonly waitLimit: WaitLimit
   private readonly lookUp: LookUp
+  private readonly outage: Outage
   private subscription: Subscription | undefined
   private requests: PullRequests | undefined
   private sid = -1
@@ -75,6 +77,11 @@ export class Pull implements Listener {
     this.options = options
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
+    this.outage = new Outage({
+      source: `consumer ${this.lookUp.name}`,
+      isLimited: options.untilEmpty === true,
+      warn: options.warn,
+    })
   }
 
   /**
@@ -104,9 +111,15 @@ export class Pull implements Listener {
   }
 
   private check(): void {
-    if (!isConnected(this.api.connection) || performance.now() <= this.silentAt) return
-    checkLiveness(this.api.connection)
-    this.end('lost')
+    const {connection} = this.api
+    if (!isConnected(connection)) {
+      const error = createDisconnectedError()
+      this.outage.report(error)
+      if (this.waitLimit.left <= 0 && !this.receiver.busy) throw error
+    } else if (performance.now() > this.silentAt) {
+      checkLiveness(connection)
+      this.end('lost')
+    }
   }
 
   private async receiveAll(): Promise<void> {
@@ -173,6 +186,7 @@ export class Pull implements Listener {
 
     if (this.news === 'nothing') this.news = 'status'
     const status = readStatus(frame, requests.batch)
+    if (status?.meaning !== 'retry') this.outage.end()
     if (!status || status.meaning === 'alive') return
 
     requests.ended(status)
@@ -187,6 +201,7 @@ export class Pull implements Listener {
     if (this.silentAt < Infinity) this.silentAt = performance.now() + this.maxSilence
     if (news === 'status') return
 
+    this.outage.end()
     this.waitLimit.progress()
     this.receiver.chunk?.()
     this.receiver.busy?.catch(this.failure.fail)
@@ -251,6 +266,9 @@ export class Pull implements Listener {
     const info = await this.lookUp.look()
     if (info === 'gone') throw this.gone()
     if (this.waitLimit.left <= NEAR_MS) throw await this.late()
+
+    const cause = new CliError(`it ${reason}`, {exitCode: ExitCode.Timeout})
+    if (!this.over) this.outage.report(info === 'silent' ? this.lookUp.error : cause)
     await delay(RETRY_MS)
   }
 

@@ -2,12 +2,14 @@ import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
 import {CliError, failure} from '../../base/errors.ts'
 import {whileConnected} from '../../connection/watch.ts'
 import {counted} from '../../output/human.ts'
+import {isConnected} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
 import type {JetStreamApi} from '../api.ts'
 import type {ConsumerInfo} from '../consumers.ts'
+import {createDisconnectedError, Outage} from '../outage.ts'
 import {Delivery} from './delivery.ts'
 import {createConsumerLookup, type LookUp} from './look-up.ts'
 import {readStatus} from './status.ts'
@@ -18,6 +20,8 @@ const SILENCE_MS = 2000
 export type PushOptions = {
   /** Queue group to join instead of the consumer's own. */
   group?: string
+  /** The caller ends reading when the consumer is empty, so an outage must end it too. */
+  untilEmpty?: boolean
   interrupt?: AbortSignal
   warn: (text: string) => void
 }
@@ -32,6 +36,7 @@ export class Push implements Listener {
   private readonly options: PushOptions
   private readonly delivery = new Delivery()
   private readonly lookUp: LookUp
+  private readonly outage: Outage
   private readonly subscription: Subscription
   private readonly sid: number
   private lastNews = performance.now()
@@ -55,6 +60,11 @@ export class Push implements Listener {
     this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
     this.options = options
+    this.outage = new Outage({
+      source: `consumer ${this.lookUp.name}`,
+      isLimited: options.untilEmpty === true,
+      warn: options.warn,
+    })
 
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
     this.isFlowAcknowledged = policy === 'flow_control'
@@ -82,7 +92,7 @@ export class Push implements Listener {
     try {
       await whileConnected(connection, this.failure.failed, {
         interrupt: this.options.interrupt,
-        check: () => void this.check().catch(this.failure.fail),
+        check: () => this.check(),
         refused: (error) => error.subject.startsWith('$JS.FC.') && this.failure.fail(error),
       })
     } finally {
@@ -134,6 +144,7 @@ export class Push implements Listener {
     if (!this.hasNews) return
 
     this.hasNews = false
+    this.outage.end()
     const {flow, receiver} = this
     this.flow = []
 
@@ -163,13 +174,17 @@ export class Push implements Listener {
   }
 
   private async check(): Promise<void> {
+    if (!isConnected(this.api.connection)) return this.outage.report(createDisconnectedError())
     if (performance.now() - this.lastNews < SILENCE_MS) return
 
     this.lastNews = performance.now()
     checkLiveness(this.api.connection)
     const info = await this.lookUp.look()
     if (info === 'gone') throw this.lookUp.gone()
-    if (typeof info === 'string' || info.push_bound || this.hasWarned) return
+    if (info === 'silent') return this.outage.report(this.lookUp.error)
+
+    this.outage.end()
+    if (info === 'denied' || info.push_bound || this.hasWarned) return
 
     this.hasWarned = true
     this.options.warn(

@@ -1,18 +1,17 @@
 import {createInbox} from '@nats-io/nats-core'
-import {CliError, failure, isDenied} from '../../base/errors.ts'
+import {CliError, ExitCode, failure, isDenied} from '../../base/errors.ts'
 import {greatest, type Integer, plus} from '../../base/integers.ts'
-import {isObject, toJson} from '../../base/json.ts'
+import {toJson} from '../../base/json.ts'
 import {delay} from '../../base/timer.ts'
 import {whileConnected} from '../../connection/watch.ts'
-import {inboxPrefix, isConnected} from '../../wire/internals.ts'
-import {checkLiveness} from '../../wire/liveness.ts'
-import type {Receiver} from '../../wire/receiver.ts'
+import {inboxPrefix} from '../../wire/internals.ts'
+import type {Listener, Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
-import {ifPermitted, type JetStreamApi} from '../api.ts'
 import {readStatus} from '../consume/status.ts'
 import {readDirectMessage} from './direct-message.ts'
-import {isBehind, type ReadContext, reachedEnd, retryRead, type Slice} from './slice.ts'
+import type {ReadSession} from './session.ts'
+import {isBehind, reachedEnd, type Slice} from './slice.ts'
 import {resolveStart} from './start.ts'
 
 const BATCH = 1000
@@ -20,162 +19,184 @@ const BATCH = 1000
 const BYTES = 4 * 1024 * 1024
 /** Time between requests when the stream has no new messages. */
 const POLL_MS = 250
-const RETRY_MS = 250
 /** A request without a response is lost after this time. */
 const SILENCE_MS = 2000
 
-/** How a batch ended: there are more messages, there are none, or the batch is incomplete. */
-type Outcome = 'more' | 'all' | {lost: string}
+/**
+ * How a batch ended: there are more messages, the replica has no more, reading is complete, or the
+ * batch is incomplete.
+ */
+type Outcome = 'more' | 'all' | 'done' | CliError
 
 /**
- * Like `readSlice`, but uses batched direct gets (ADR-31) from any replica instead of a consumer,
- * for at most one subject. Each batch starts after the last message, so there are no gaps or
- * duplicates.
+ * A method for `readSlice` that uses batched direct gets (ADR-31) from any replica, for at most one
+ * subject. Each batch starts after the last message, so there are no gaps or duplicates.
  *
  * @throws also CliError if the stream does not allow direct gets
  */
-export async function readDirect(
-  api: JetStreamApi,
-  given: Slice,
-  receiver: Receiver,
-  {warn, interrupt}: ReadContext,
-) {
-  const {connection} = api
-  const {stream, subjects, end} = given
-  const slice = {...given, start: await resolveStart(api, stream, subjects, given.start)}
-  const inbox = createInbox(inboxPrefix(connection))
-  const subject = `${api.prefix}.DIRECT.GET.${stream}`
-  const {failed, fail} = failure()
-  let over = false
-  let requests = 0
+export async function readDirect(session: ReadSession, given: Slice, receiver: Receiver) {
+  const {api, stream, signal} = session
+  const start = await session.begin(() => resolveStart(api, stream, given.subjects, given.start))
+  const slice = {...given, start}
+  /** Whether a request gets only one response, as through an import with the type singleton. */
+  let isSingle = false
 
-  /** Sequence of the last message. */
-  let position: Integer = 0
-  /** Sequence of the last message of this batch. */
-  let previous: Integer = 0
-  let lastResponse = 0
-  let isRetrying = false
+  receiver.ready?.()
+  for (;;) {
+    const batch = new Batch(session, slice, receiver, isSingle)
+    const outcome = await batch.run()
+    await receiver.busy
+    signal.throwIfAborted()
 
-  /** Responses to the current request. */
-  let responses = 0
-  /**
-   * Whether a request gets only one response, as through an import with response type singleton.
-   */
-  let single = false
-  let endBatch: (outcome: Outcome) => void = () => {}
+    if (outcome instanceof CliError) {
+      isSingle ||= api.isForeign && batch.isCutShort
+      await recover(session, outcome)
+      continue
+    }
 
-  const readBatch = () => {
-    previous = 0
-    responses = 0
-    lastResponse = performance.now()
-    const isSingle = single && !('lastPerSubject' in slice.start)
-    const size = isSingle ? {} : {batch: BATCH, max_bytes: BYTES + connection.info!.max_payload}
-
-    return new Promise<Outcome>((resolve) => {
-      endBatch = resolve
-      connection.publish(subject, toJson({...queryAfter(position, slice), ...size}), {
-        reply: `${inbox}.${++requests}`,
-      })
-    })
+    session.noteProgress()
+    if (outcome === 'done' || (outcome === 'all' && (await isEnd(session, slice)))) break
+    // Gets do not show which stream responds.
+    if (session.isCheckDue) await session.retry(() => session.checkStream())
+    if (outcome === 'all') await delay(POLL_MS, signal)
   }
 
-  const message = (frame: Frame) => {
-    // Ignore messages for an earlier request, because they were requested again.
-    if (over || frame.subject !== `${inbox}.${requests}`) return
+  await session.retry(() => session.checkStream())
+}
 
-    lastResponse = performance.now()
-    responses++
+/** Resolves when the next request may be sent. */
+async function recover(session: ReadSession, cause: CliError): Promise<void> {
+  const {stream} = session
+  await session.recover(cause)
+
+  // Unlike `retry`, this does not end the outage.
+  for (let isChecked = false; !isChecked; ) {
+    try {
+      await session.checkStream()
+      isChecked = true
+    } catch (error) {
+      await session.recover(error)
+    }
+  }
+
+  if (session.state?.allowsDirect === false) {
+    throw new CliError(`stream ${stream} does not allow direct gets`, {
+      hint: `leave out --direct, or allow them: nats stream edit ${stream} --allow-direct`,
+    })
+  }
+}
+
+/** The replica may be behind the leader, so the leader decides, if this user may ask it. */
+async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
+  const {api, position, warn} = session
+  const {end} = slice
+  if (end === undefined) return false
+  if (end === 'pending' || position >= end) return true
+
+  try {
+    return await session.retry(() => reachedEnd(api, slice, position))
+  } catch (error) {
+    if (!isDenied(error)) throw error
+    warn(`${(error as Error).message}: the end is where the server that answers has no more`)
+    return true
+  }
+}
+
+/** One request with its own inbox, so that late responses cannot count for another one. */
+class Batch implements Listener {
+  /** Whether the first response was the only one. */
+  isCutShort = false
+  private readonly session: ReadSession
+  private readonly slice: Slice
+  private readonly receiver: Receiver
+  private readonly isSingle: boolean
+  private readonly failure = failure()
+  private resolve = () => {}
+  private outcome: Outcome | undefined
+  /** Sequence of the last message. */
+  private previous: Integer = 0
+  private responses = 0
+  private lastResponse = performance.now()
+
+  constructor(session: ReadSession, slice: Slice, receiver: Receiver, isSingle: boolean) {
+    this.session = session
+    this.slice = slice
+    this.receiver = receiver
+    this.isSingle = isSingle
+  }
+
+  async run(): Promise<Outcome> {
+    const {api, stream, position, signal} = this.session
+    const {connection} = api
+    const subject = `${api.prefix}.DIRECT.GET.${stream}`
+    const reply = `${createInbox(inboxPrefix(connection))}.1`
+    const subscription = tapSubscription(connection, reply, this)
+    const ended = new Promise<void>((resolve) => {
+      this.resolve = resolve
+    })
+
+    const isSingle = this.isSingle && !('lastPerSubject' in this.slice.start)
+    const size = isSingle ? {} : {batch: BATCH, max_bytes: BYTES + connection.info!.max_payload}
+    connection.publish(subject, toJson({...queryAfter(position, this.slice), ...size}), {reply})
+
+    try {
+      await whileConnected(connection, Promise.race([ended, this.failure.failed]), {
+        interrupt: signal,
+        check: () => this.checkSilence(),
+        lost: () => this.lost('the connection was lost', ExitCode.Unreachable),
+        refused: (error) => error.subject === subject && this.error(error),
+      })
+    } finally {
+      this.outcome ??= 'done'
+      if (!connection.isClosed()) subscription.unsubscribe()
+    }
+    return this.outcome
+  }
+
+  message(frame: Frame): void {
+    const {session, slice, receiver} = this
+    if (this.outcome) return
+
+    this.lastResponse = performance.now()
+    this.responses++
     const answer = readDirectMessage(frame)
-    if (!answer) return endBatch(readOutcome(frame, stream))
-
-    if (answer.previous !== previous) {
-      // The rest of this batch is ignored.
-      requests++
-      return endBatch({lost: 'messages were lost on the way'})
+    if (!answer) {
+      this.end(readOutcome(frame, session.stream))
+      return
+    }
+    if (answer.previous !== this.previous) {
+      this.lost('messages were lost on the way')
+      return
     }
 
     const {delivered} = answer
-    previous = delivered.sequence
-    isRetrying = false
-    over = isBehind(slice, delivered)
-
-    if (!over) {
-      position = delivered.sequence
-      over = receiver.message(answer.frame, delivered) === true
-    }
-
-    if (over) endBatch('all')
-    else if (single) endBatch('more')
+    this.previous = delivered.sequence
+    const isDone = isBehind(slice, delivered) || session.deliver(receiver, answer.frame, delivered)
+    if (isDone) this.end('done')
+    else if (this.isSingle) this.end('more')
   }
 
-  const check = () => {
-    if (!isConnected(connection) || performance.now() - lastResponse <= SILENCE_MS) return
-    checkLiveness(connection)
-    single ||= api.isForeign && responses === 1
-    endBatch({lost: 'the stream does not answer'})
+  chunk(): void {
+    this.receiver.chunk?.()
   }
 
-  /** The replica may be behind the leader, so the leader decides, if this user may ask it. */
-  const isEnd = async () => {
-    if (end === undefined) return false
-    if (end === 'pending' || position >= end) return true
-    return retryRead(api, slice, position, () => reachedEnd(api, slice, position)).catch(
-      (error) => {
-        if (!isDenied(error)) throw error
-        warn(`${error.message}: the end is where the server that answers has no more`)
-        return true
-      },
-    )
+  error(thrown: unknown): void {
+    this.failure.fail(thrown)
   }
 
-  /**
-   * Returns when the next request may be sent.
-   *
-   * @throws CliError if the stream does not allow direct gets
-   */
-  const recover = async (reason: string) => {
-    const info = await retryRead(api, slice, position, () =>
-      ifPermitted(api.request(`STREAM.INFO.${stream}`)),
-    )
-    if (isObject(info?.config) && !info.config.allow_direct) {
-      throw new CliError(`stream ${stream} does not allow direct gets`, {
-        hint: `leave out --direct, or allow them: nats stream edit ${stream} --allow-direct`,
-      })
-    }
-
-    if (!isRetrying) warn(`Reading goes on after sequence ${position}: ${reason}`)
-    isRetrying = true
-    await delay(RETRY_MS)
+  private checkSilence(): void {
+    if (performance.now() - this.lastResponse <= SILENCE_MS) return
+    this.isCutShort = this.responses === 1
+    this.lost('the stream does not answer')
   }
 
-  const readAll = async () => {
-    receiver.ready?.()
-    while (!over) {
-      const outcome = await readBatch()
-      await receiver.busy
-      if (over) return
-
-      if (typeof outcome === 'object') {
-        await recover(outcome.lost)
-      } else if (outcome === 'all') {
-        if (await isEnd()) return
-        await delay(POLL_MS)
-      }
-    }
+  private lost(reason: string, exitCode: number = ExitCode.Timeout): void {
+    this.end(new CliError(reason, {exitCode}))
   }
 
-  const chunk = () => over || receiver.chunk?.()
-  const subscription = tapSubscription(connection, `${inbox}.*`, {message, chunk, error: fail})
-  try {
-    await whileConnected(connection, Promise.race([readAll(), failed]), {
-      interrupt,
-      check,
-      renewed: () => endBatch({lost: 'the connection was renewed'}),
-      refused: (error) => error.subject === subject && fail(error),
-    })
-  } finally {
-    over = true
-    if (!connection.isClosed()) subscription.unsubscribe()
+  private end(outcome: Outcome): void {
+    this.outcome ??= outcome
+    this.resolve()
   }
 }
 
@@ -204,7 +225,9 @@ function readOutcome(frame: Frame, stream: string): Outcome {
   )
   if (code === 204) return pending > 0 ? 'more' : 'all'
   if (code === 404) return 'all'
-  if (code === 503) return {lost: 'the stream is out of reach'}
+  if (code === 503) {
+    return new CliError('the stream is out of reach', {exitCode: ExitCode.NoResponders})
+  }
   if (code !== 413) {
     throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
   }

@@ -3,6 +3,7 @@ import type {JetStreamApi} from '../api.ts'
 import {jetstreamVersion, newerThan} from '../requirements.ts'
 import {type Getter, isForbidden, openGetter} from './getter.ts'
 import {allowsNoConsumer} from './ordered.ts'
+import type {Slice} from './slice.ts'
 import {type SequenceRange, streamState} from './start.ts'
 
 /** The streams of buckets have the retention policy `limits` (ADR-8, ADR-20). */
@@ -21,10 +22,23 @@ export async function stateIfPermitted(
   }
 }
 
-/** The retention policy of a stream, or `unknown`. */
-export async function findRetention(api: JetStreamApi, stream: string): Promise<string> {
-  const state = await stateIfPermitted(api, stream)
-  return state?.retention ?? (BUCKET.test(stream) ? 'limits' : 'unknown')
+/** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
+type Method = {getter?: Getter; untilDrained?: boolean}
+
+/** @param state undefined if this user may not ask for it */
+export async function chooseMethod(
+  api: JetStreamApi,
+  {stream, end, retention: given}: Slice,
+  state: SequenceRange | undefined,
+  warn: (text: string) => void,
+): Promise<Method> {
+  const retention = given ?? state?.retention ?? (BUCKET.test(stream) ? 'limits' : 'unknown')
+  const getter = await chooseGetter(api, stream, retention, warn)
+
+  // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old
+  // messages are gone, because a new one is only stored for consumers that wait for it.
+  const isFollowing = getter !== undefined && retention === 'interest' && end === undefined
+  return {getter, untilDrained: isFollowing && (await keepsDeadMessages(api))}
 }
 
 /**

@@ -3,7 +3,7 @@ import {CliError, isDenied} from '../../base/errors.ts'
 import {type Integer, readInteger} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
-import {inboxPrefix} from '../../wire/internals.ts'
+import {inboxPrefix, isConnected} from '../../wire/internals.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
 import {tapSubscription} from '../../wire/tap.ts'
@@ -66,6 +66,8 @@ export class OrderedConsumer {
   private readonly delivery = new Delivery()
   private readonly subscription: Subscription
   private readonly stopWatching: () => void
+  /** What has arrived before `start`. */
+  private early: Frame[] | undefined = []
   private created: Promise<CreatedConsumer> | undefined
   private requests: PullRequests | undefined
 
@@ -87,7 +89,7 @@ export class OrderedConsumer {
   /** Flow control to answer when the reader has caught up. */
   private readonly unanswered: string[] = []
   private isPaused = false
-  private isClosed = false
+  private isStopped = false
 
   constructor(api: JetStreamApi, options: ReadOptions, mode: Mode, reader: OrderedReader) {
     this.api = api
@@ -121,36 +123,53 @@ export class OrderedConsumer {
     return this.mode === 'pull' && this.responses === 1
   }
 
-  /** Creates the consumer, which starts delivery. */
-  async open(): Promise<CreatedConsumer> {
+  /** Creates the consumer. The reader gets nothing before `start`. */
+  async create(): Promise<CreatedConsumer> {
     const {api, options, mode, name, inbox} = this
     const deliver = mode === 'push' ? inbox : undefined
     this.created = createConsumer(api, {...options, name, deliver})
     const consumer = await this.created
 
-    if (this.delivered === 0) this.remaining = consumer.pending
+    // Messages that it has delivered already are not pending.
+    this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
     this.batch = Math.min(options.batch ?? BATCH, consumer.maxBatch)
     if (mode !== 'push') this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
-    this.refill()
     return consumer
   }
 
+  start(): void {
+    const {early = []} = this
+    this.early = undefined
+    try {
+      for (const frame of early) this.message(frame)
+      this.chunk()
+      this.refill()
+    } catch (thrown) {
+      this.reader.error(thrown)
+    }
+  }
+
+  /** The reader gets no more messages. */
+  stop(): void {
+    if (this.isStopped) return
+    this.isStopped = true
+    this.stopWatching()
+    if (!this.api.connection.isClosed()) this.subscription.unsubscribe()
+  }
+
   /** Returns false if the consumer may still exist. */
-  async close(): Promise<boolean> {
-    if (!this.isClosed) this.stopWatching()
-    if (this.api.connection.isClosed()) return true
+  async remove(): Promise<boolean> {
+    const {api, options, name, created} = this
+    if (!created || api.connection.isClosed()) return true
+    if (!isConnected(api.connection)) return false
 
-    if (!this.isClosed) this.subscription.unsubscribe()
-    this.isClosed = true
-
-    // The last message can arrive before the response to the creation, which may also be lost.
-    const mayExist =
-      this.created?.then(
-        () => true,
-        (error) => !isAnswer(error),
-      ) ?? Promise.resolve(false)
+    // The response to the creation may be late, or lost.
+    const mayExist = created.then(
+      () => true,
+      (error) => !isAnswer(error),
+    )
     if ((await within(RELEASE_MS, mayExist)) === false) return true
-    return removeConsumer(this.api, this.options.stream, this.name)
+    return removeConsumer(api, options.stream, name)
   }
 
   /**
@@ -166,7 +185,8 @@ export class OrderedConsumer {
   }
 
   private message(frame: Frame) {
-    if (this.isClosed) return
+    if (this.isStopped) return
+    if (this.early) return void this.early.push(frame.copy())
 
     this.responses++
     this.hasNews = true
@@ -206,10 +226,11 @@ export class OrderedConsumer {
   }
 
   private chunk(): void {
-    if (!this.hasNews || this.isClosed) return
+    if (!this.hasNews) return
 
     this.hasNews = false
     this.reader.chunk?.()
+    if (this.isStopped) return
 
     const {busy} = this.reader
     if (busy && !this.isPaused) {
@@ -225,7 +246,7 @@ export class OrderedConsumer {
 
   /** Requests more messages, unless the reader is behind. */
   private refill(): void {
-    if (this.isPaused || this.isClosed) return
+    if (this.isPaused || this.isStopped) return
 
     for (const subject of this.unanswered.splice(0)) this.api.connection.publish(subject)
     if (!this.requests) return
@@ -267,6 +288,8 @@ type CreatedConsumer = {
   pending: number
   /** The consumer starts after this sequence. */
   after: Integer
+  /** Otherwise it has delivered messages, because the request was repeated, and `after` has moved. */
+  isUnused: boolean
   /** Whether its server has a subscription to the deliver subject. */
   bound: boolean
   /** Maximum number of messages of one pull request. */
@@ -310,6 +333,7 @@ export async function createConsumer(
     name,
     pending: Number(readInteger(info.num_pending)),
     after: readInteger(info.delivered?.stream_seq),
+    isUnused: !info.delivered?.consumer_seq,
     bound: info.push_bound === true,
     maxBatch: Number(info.config.max_batch || Infinity),
   }
@@ -336,7 +360,7 @@ export async function removeConsumer(
   name: string,
 ): Promise<boolean> {
   const request = deleteConsumer(
-    api,
+    api.unaborted,
     stream,
     name,
     Announcement.forOwnData(stream),

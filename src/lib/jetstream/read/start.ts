@@ -1,7 +1,7 @@
 import {isDenied} from '../../base/errors.ts'
 import {greatest, type Integer, plus, readInteger} from '../../base/integers.ts'
 import {isObject} from '../../base/json.ts'
-import type {JetStreamApi} from '../api.ts'
+import type {JetStreamApi, Json} from '../api.ts'
 import {getMessage} from './get.ts'
 import type {Start} from './position.ts'
 
@@ -12,24 +12,40 @@ import type {Start} from './position.ts'
 export type SequenceRange = {
   messages: Integer
   firstSequence: Integer
+  firstTime: number
   lastSequence: Integer
   lastTime: number
+  /** As the server writes it. */
+  created: string
+  /** The time of this state by the clock of the server, or a lower bound of it. */
+  time: number
   retention: string
   replicas: number
+  isClustered: boolean
+  allowsDirect: boolean
 }
 
 /** @throws ApiError when there is no such stream */
-export async function streamState(api: JetStreamApi, stream: string): Promise<SequenceRange> {
-  const {config, state} = await api.request(`STREAM.INFO.${stream}`)
-  const {messages, first_seq, last_seq, last_ts} = isObject(state) ? state : {}
-  const {retention = 'limits', num_replicas = 1} = isObject(config) ? config : {}
+export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
+  toSequenceRange(await api.request(`STREAM.INFO.${stream}`))
+
+export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
+  const {messages, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
+  const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
+  const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
     messages: readInteger(messages),
     firstSequence: readInteger(first_seq),
+    firstTime: readTime(first_ts),
     lastSequence: readInteger(last_seq),
-    lastTime: Date.parse(String(last_ts)) || 0,
+    lastTime: readTime(last_ts),
+    created: String(created),
+    // Server 2.9 does not report its time.
+    time: readTime(ts) || Math.max(readTime(last_ts), readTime(created)),
     retention: String(retention),
     replicas: Number(num_replicas),
+    isClustered: isObject(cluster) && Boolean(cluster.name),
+    allowsDirect: allow_direct === true,
   }
 }
 

@@ -1,150 +1,110 @@
 import {mapConcurrently} from '../../base/concurrent.ts'
 import {greatest, half, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {delay} from '../../base/timer.ts'
-import {whileConnected} from '../../connection/watch.ts'
 import type {Receiver} from '../../wire/receiver.ts'
 import type {Frame} from '../../wire/scanner.ts'
-import type {JetStreamApi} from '../api.ts'
 import {getBatches, MAX_CONCURRENCY} from './batches.ts'
 import {createFrame} from './direct-message.ts'
 import type {Fetched, Getter} from './getter.ts'
-import {stateIfPermitted} from './method.ts'
-import {getLastSequence, isBehind, type ReadContext, retryRead, type Slice} from './slice.ts'
-import type {SequenceRange} from './start.ts'
+import type {ReadSession} from './session.ts'
+import {getLastSequence, isBehind, type Slice} from './slice.ts'
 
 /** Time between the checks for new messages. */
 const POLL_MS = 250
-
-type WalkOptions = ReadContext & {
-  /** The last sequence that was read already, or 0. */
-  position?: Integer
-  /** Stop when the stream has deleted all messages that it had at the beginning. */
-  untilDrained?: boolean
-}
 
 /**
  * Reads a slice with gets instead of a consumer. New messages are found by polling, so those that
  * the stream deletes in between are missed.
  *
+ * @param untilDrained stop when the stream has deleted all messages that it had at the beginning
  * @returns the sequence to continue with, if it stopped because of `untilDrained`
  * @throws as readSlice
  */
-export async function walk(
-  api: JetStreamApi,
+export const walk = (
+  session: ReadSession,
   getter: Getter,
   slice: Slice,
   receiver: Receiver,
-  options: WalkOptions,
-): Promise<Integer | undefined> {
-  const walker = new Walker(api, getter, slice, receiver, options)
-  try {
-    await whileConnected(api.connection, walker.run(), {interrupt: options.interrupt})
-    return walker.rest
-  } finally {
-    walker.stop()
-  }
-}
+  untilDrained = false,
+): Promise<Integer | undefined> => new Walker(session, getter, slice, receiver).run(untilDrained)
 
 class Walker {
-  /** The sequence with which a consumer can continue. */
-  rest: Integer | undefined
-  private readonly api: JetStreamApi
+  private readonly session: ReadSession
   private readonly getter: Getter
   private readonly slice: Slice
   private readonly receiver: Receiver
-  private readonly options: WalkOptions
-  /** Sequence of the last message. */
-  private position: Integer
   private isOver = false
-  /** Undefined if the user may not ask for it. */
-  private state: SequenceRange | undefined
 
-  constructor(
-    api: JetStreamApi,
-    getter: Getter,
-    slice: Slice,
-    receiver: Receiver,
-    options: WalkOptions,
-  ) {
-    this.api = api
+  constructor(session: ReadSession, getter: Getter, slice: Slice, receiver: Receiver) {
+    this.session = session
     this.getter = getter
     this.slice = slice
     this.receiver = receiver
-    this.options = options
-    this.position = options.position ?? 0
   }
 
-  stop(): void {
-    this.isOver = true
-  }
+  async run(untilDrained: boolean): Promise<Integer | undefined> {
+    const {session, getter, slice} = this
+    session.hasBegun = true
+    const last = least(await this.findLast(), getLastSequence(slice.end))
+    const first = await session.retry(() => this.findFirst(last))
+    if (slice.end === undefined) return this.follow(first, last, untilDrained)
 
-  async run(): Promise<void> {
-    const {api, slice} = this
-    this.state = await this.retry(() => stateIfPermitted(api, slice.stream))
-    const last = least(await this.retry(() => this.findLast()), getLastSequence(slice.end))
-    const first = await this.retry(() => this.findFirst(last))
-
-    if (slice.end === undefined) return this.follow(first, last)
     await this.read(first, last)
-    if (
-      this.getter.isDirect &&
-      !this.isOver &&
-      this.position < last &&
-      this.state?.replicas !== 1
-    ) {
-      this.options.warn(
+    // Gets do not show which stream responds.
+    await session.retry(() => session.checkStream())
+
+    const isShort = !this.isOver && session.position < last
+    if (getter.isDirect && isShort && session.state?.replicas !== 1) {
+      session.warn(
         `${slice.stream} was read with direct gets: the end is where a replica has no more`,
       )
     }
+    return undefined
   }
 
-  private async follow(first: Integer, lastAtStart: Integer): Promise<void> {
-    const {api, slice, getter, options} = this
+  private async follow(first: Integer, lastAtStart: Integer, untilDrained: boolean) {
+    const {session, slice, getter} = this
     let next = first
     let last = lastAtStart
 
-    for (let round = 0; !this.isOver; round++) {
-      if (options.untilDrained && this.hasDeletedUpTo(lastAtStart)) {
-        this.rest = next
-        return
-      }
+    for (let round = 0; ; round++) {
+      if (untilDrained && this.hasDeletedUpTo(lastAtStart)) return next
 
       await this.read(next, last)
       // A replica that is behind has the rest later.
-      next = greatest(next, plus(getter.isDirect ? this.position : last, 1))
-      if (this.isOver) return
+      next = greatest(next, plus(getter.isDirect ? session.position : last, 1))
+      if (this.isOver) return undefined
 
       if (round === 0) {
         this.receiver.ready?.()
-        options.warn(
+        session.warn(
           `Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`,
         )
       }
 
-      await delay(POLL_MS)
-      this.state &&= await this.retry(() => stateIfPermitted(api, slice.stream))
-      last = await this.retry(() => this.findLast())
+      await delay(POLL_MS, session.signal)
+      last = await this.findLast()
     }
   }
 
   private hasDeletedUpTo(sequence: Integer): boolean {
-    const {state} = this
+    const {state} = this.session
     return state !== undefined && (state.messages === 0 || state.firstSequence > sequence)
   }
 
   /** Passes on the messages from `first` to `last`. */
   private async read(first: Integer, last: Integer): Promise<void> {
-    const {getter, slice, state} = this
+    const {session, getter, slice} = this
     const batches = getBatches(getter, {subjects: slice.subjects, first, last}, (work) =>
-      this.retry(work),
+      session.retry(work),
     )
-    let left = Number(state?.messages ?? Infinity)
+    let left = Number(session.state?.messages ?? Infinity)
 
     // A batch waits for the next one, so that the last message is known when it is passed on.
     let waiting: Fetched[] = []
     for await (const found of batches) {
       const batch =
-        'lastPerSubject' in slice.start ? await this.retry(() => this.keepNewest(found)) : found
+        'lastPerSubject' in slice.start ? await session.retry(() => this.keepNewest(found)) : found
       if (batch.length === 0) continue
 
       await this.deliver(waiting, (sequence) =>
@@ -166,17 +126,16 @@ class Walker {
     batch: Fetched[],
     countPending: (sequence: Integer) => number,
   ): Promise<void> {
-    const {slice, receiver} = this
+    const {session, slice, receiver} = this
     if (batch.length === 0 || this.isOver) return
+    session.signal.throwIfAborted()
 
     for (const {frame, delivered} of batch) {
-      if (isBehind(slice, delivered)) this.stop()
-      if (this.isOver) break
-      this.position = delivered.sequence
       delivered.pending = countPending(delivered.sequence)
-      if (receiver.message(slice.headersOnly ? omitBody(frame) : frame, delivered) === true) {
-        this.stop()
-      }
+      this.isOver =
+        isBehind(slice, delivered) ||
+        session.deliver(receiver, slice.headersOnly ? omitBody(frame) : frame, delivered)
+      if (this.isOver) break
     }
 
     receiver.chunk?.()
@@ -202,14 +161,18 @@ class Walker {
     )
   }
 
-  private async findLast(): Promise<Integer> {
-    return this.state?.lastSequence ?? (await this.findNewest(this.slice.subjects)).reduce(greatest)
+  private findLast(): Promise<Integer> {
+    const {session, slice} = this
+    return session.retry(async () => {
+      await session.checkStream()
+      return session.state?.lastSequence ?? (await this.findNewest(slice.subjects)).reduce(greatest)
+    })
   }
 
   private async findFirst(last: Integer): Promise<Integer> {
     const {start, subjects} = this.slice
-    if (this.position > 0) return plus(this.position, 1)
-    if ('sequence' in start) return greatest(1, start.sequence)
+    const {position} = this.session
+    if (position > 0 || 'sequence' in start) return plus(position, 1)
     if ('time' in start) return this.findTime(start.time, last)
     if ('lastPerSubject' in start) return 1
     const newest = 'last' in start ? (await this.findNewest(subjects)).reduce(greatest) : 0
@@ -231,14 +194,6 @@ class Walker {
     }
 
     return low
-  }
-
-  /** Repeats requests while the stream is unavailable, until reading has ended. */
-  private retry<T>(work: () => Promise<T>): Promise<T> {
-    // Nobody waits for the result after the end.
-    return retryRead(this.api, this.slice, this.position, () =>
-      this.isOver ? new Promise<T>(() => {}) : work(),
-    )
   }
 }
 

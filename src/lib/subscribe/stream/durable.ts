@@ -100,6 +100,30 @@ export function limitBackup(
   return max
 }
 
+/**
+ * A push consumer sends messages without a request. Those beyond a count use up one of their
+ * deliveries, even if the subscription has a limit.
+ *
+ * @throws UsageError if a program would never get some messages
+ */
+export function checkPushCount(
+  {stream_name: stream, name, config, num_pending: pending = 0}: ConsumerInfo,
+  {count, hasCommand}: {count: number; hasCommand: boolean},
+  warn: (text: string) => void,
+): void {
+  const max = Number(config.max_deliver)
+  if (!isPush(config) || count === 0 || !(max > 0)) return
+
+  const cause = `${stream} > ${name} is a push consumer, which also sends the messages beyond --count`
+  if (hasCommand && max === 1 && pending > count) {
+    throw new UsageError(
+      `${cause}, and never delivers them again`,
+      'use --terminate-at-end instead of --count, or a pull consumer',
+    )
+  }
+  warn(`WARNING: ${cause}: each uses up a delivery (max deliver is ${max})`)
+}
+
 export type DurableOptions = {
   /** Stop after this number of messages; 0 for never. */
   count: number
@@ -135,7 +159,7 @@ export async function readDurable(
   if (untilEmpty && !info.num_pending) return
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
   try {
-    await new Push(api, info, intake, {interrupt, warn}).run()
+    await new Push(api, info, intake, {untilEmpty, interrupt, warn}).run()
   } finally {
     stopChecking?.()
   }

@@ -6,7 +6,7 @@ import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
 import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
-import {describeStart, describeStartFlags, findStream, planSlices} from './source.ts'
+import {describeStart, describeStartFlags, findStream, planSlice} from './source.ts'
 
 /** Reads a stream into the sink until a limit is reached or it is interrupted. */
 export async function readStream(
@@ -25,12 +25,13 @@ export async function readStream(
   let intake: Intake
 
   if (durable !== undefined) {
-    const {limitBackup, openDurable, readDurable} = await import('./durable.ts')
+    const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
     checkName('consumer', durable)
     const {info, acknowledged} = await openDurable(api, stream, durable, flags, notice)
     sink.useConsumer?.(api, info)
     const origin = {stream, consumer: durable, acknowledged}
     const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)
+    checkPushCount(info, {count, hasCommand: flags.command !== undefined}, warn)
     intake = new Intake(
       {...limits, count, subjects: [`${stream} > ${durable}`]},
       origin,
@@ -44,20 +45,17 @@ export async function readStream(
     const oneByOne = flags.translate !== undefined || flags.command !== undefined
     await readDurable(api, info, intake, {count, untilEmpty, oneByOne, warn})
   } else {
-    const slices = await planSlices(api, stream, subjects, flags, warn)
+    const slice = await planSlice(api, stream, subjects, flags, warn)
     notice(await describe(api, stream, subjects, flags))
     if (ignore.length > 0) notice(`Ignored subjects: ${ignore.join(', ')}`)
     const names = subjects.length > 0 ? subjects : ['>']
     intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
 
-    const read = direct
-      ? (await import('../../jetstream/read/direct.ts')).readDirect
-      : (await import('../../jetstream/read/reader.ts')).readSlice
+    const {readSlice} = await import('../../jetstream/read/reader.ts')
+    const method = direct ? (await import('../../jetstream/read/direct.ts')).readDirect : undefined
+    const needsOneStream = flags.backup !== undefined
     intake.begin()
-
-    for (const slice of slices) {
-      if (!intake.signal.aborted) await read(api, slice, intake, {warn, interrupt: intake.signal})
-    }
+    await readSlice(api, slice, intake, {method, needsOneStream, warn, interrupt: intake.signal})
   }
 
   await intake.end()

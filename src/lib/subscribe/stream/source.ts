@@ -1,10 +1,9 @@
 import {NotFoundError, UsageError} from '../../base/errors.ts'
-import {plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../../jetstream/api.ts'
 import {checkName} from '../../jetstream/name.ts'
 import type {Start} from '../../jetstream/read/position.ts'
 import type {Slice} from '../../jetstream/read/slice.ts'
-import {currentEnd, streamState} from '../../jetstream/read/start.ts'
+import {currentEnd} from '../../jetstream/read/start.ts'
 import {checkFeatures} from '../../jetstream/requirements.ts'
 import {streamNames} from '../../jetstream/streams.ts'
 import {duration, goDuration} from '../../output/human.ts'
@@ -45,16 +44,14 @@ export async function findStream(
   return stream
 }
 
-/**
- * The parts of the stream to read, one after the other. Without subjects, all messages are read.
- */
-export async function planSlices(
+/** The part of the stream to read. Without subjects, all messages are read. */
+export async function planSlice(
   api: JetStreamApi,
   stream: string,
   subjects: string[],
   flags: SubscribeFlags,
   warn: (text: string) => void,
-): Promise<Slice[]> {
+): Promise<Slice> {
   await checkFeatures(api, [
     ...(subjects.length > 1 ? [{what: 'several subjects', version: '2.10.0'}] : []),
     ...(flags.direct ? [{what: '--direct', version: '2.11.0'}] : []),
@@ -62,19 +59,7 @@ export async function planSlices(
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly}
-  if (flags['terminate-at-end']) {
-    const {state, end} = await currentEnd(api, stream, warn)
-    return [{...slice, end, retention: state?.retention}]
-  }
-
-  if (!flags['last-per-subject']) return [slice]
-  // After the last messages that exist now, every new message is read, not only the last one of
-  // each subject.
-  const {lastSequence: end} = await streamState(api, stream)
-  return [
-    {...slice, end},
-    {...slice, start: {sequence: plus(end, 1)}},
-  ]
+  return flags['terminate-at-end'] ? {...slice, ...(await currentEnd(api, stream, warn))} : slice
 }
 
 export function readStart(flags: SubscribeFlags): Start {

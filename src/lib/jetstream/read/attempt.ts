@@ -1,0 +1,243 @@
+import {CliError, describeError, ExitCode, isDenied} from '../../base/errors.ts'
+import {plus} from '../../base/integers.ts'
+import {watchLife} from '../../connection/watch.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import type {Frame} from '../../wire/scanner.ts'
+import {isTemporary, type JetStreamApi} from '../api.ts'
+import type {Delivery} from '../consume/delivery.ts'
+import {HEARTBEAT_MS, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
+import type {Start} from './position.ts'
+import type {ReadSession} from './session.ts'
+import {isBehind, reachedEnd, type Slice} from './slice.ts'
+
+/**
+ * A consumer is lost after this many missed heartbeats. The number doubles for each consumer that
+ * is lost before its first message.
+ */
+const MISSED_HEARTBEATS = 2
+const MAX_MISSED_HEARTBEATS = 60
+/** How often the leader may have messages that an idle consumer lacks. */
+const MAX_DISAGREEMENTS = 10
+
+/** What one attempt passes on to the next. */
+type Plan = {
+  mode: Mode
+  /** Where to start, unless a message was read. */
+  start: Start
+  /** Number of messages until the end, if that is `pending`. */
+  left: number
+  /** Number of consecutive consumers that were lost before their first message. */
+  lostEarly: number
+  /** Whether the consumer decides where the end is, because this user may not ask the leader. */
+  trustsConsumer: boolean
+}
+
+type Outcome =
+  | {kind: 'done'}
+  | {kind: 'unreachable inbox'}
+  /** Another consumer may succeed. */
+  | {kind: 'lost'; error: unknown}
+  | {kind: 'failed'; error: unknown}
+
+/**
+ * Reads with a temporary consumer. If that is lost, a new one continues after the last message. It
+ * uses the faster push consumers, unless the deliver subject does not reach us (the API of another
+ * account or domain) or a push consumer fell silent.
+ */
+export async function readWithConsumers(session: ReadSession, slice: Slice, receiver: Receiver) {
+  const plan: Plan = {
+    mode: session.api.isForeign || slice.batch ? 'pull' : 'push',
+    start: slice.start,
+    left: Infinity,
+    lostEarly: 0,
+    trustsConsumer: slice.end === 'pending',
+  }
+
+  for (;;) {
+    // The stream may limit the number of its consumers.
+    await session.removeConsumers()
+    session.signal.throwIfAborted()
+
+    const outcome = await new Attempt(session, slice, receiver, plan).run()
+    if (outcome.kind === 'done') return session.noteProgress()
+    if (outcome.kind === 'failed') throw outcome.error
+    if (outcome.kind === 'lost') await session.recover(outcome.error)
+    else plan.mode = 'pull'
+  }
+}
+
+/**
+ * Reads with one consumer. After its end, its requests fail and its consumer passes on nothing, so
+ * that it cannot change the plan or the session.
+ */
+class Attempt implements OrderedReader {
+  private readonly session: ReadSession
+  private readonly slice: Slice
+  private readonly receiver: Receiver
+  private readonly plan: Plan
+  private readonly api: JetStreamApi
+  private readonly consumer: OrderedConsumer
+  private readonly ended = new AbortController()
+  private resolve: (outcome: Outcome) => void = () => {}
+  private isOpen = false
+  private isCheckingEnd = false
+  private disagreements = 0
+
+  constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
+    this.session = session
+    this.slice = slice
+    this.receiver = receiver
+    this.plan = plan
+    this.api = session.api.until(this.ended.signal)
+
+    // A consumer for the last message of each subject has to start from the beginning. Messages
+    // that were read already are skipped.
+    const continues = session.position > 0 && !('lastPerSubject' in plan.start)
+    const start = continues ? {sequence: plus(session.position, 1)} : plan.start
+    this.consumer = new OrderedConsumer(this.api, {...slice, start}, plan.mode, this)
+    session.consumers.add(this.consumer)
+  }
+
+  async run(): Promise<Outcome> {
+    const {api, session} = this
+    const outcome = new Promise<Outcome>((resolve) => {
+      this.resolve = resolve
+    })
+
+    const disconnected = () => this.lost('the connection was lost', ExitCode.Unreachable)
+    const stopWatching = watchLife(api.connection, {lost: disconnected, renewed: disconnected})
+    const timer = setInterval(() => this.beat(), HEARTBEAT_MS)
+    const abort = () => this.error(session.signal.reason)
+    session.signal.addEventListener('abort', abort)
+
+    this.open().catch((error) => {
+      const kind = session.hasBegun || isOutage(error) ? 'lost' : 'failed'
+      this.end({kind, error})
+    })
+
+    try {
+      return await outcome
+    } finally {
+      session.signal.removeEventListener('abort', abort)
+      clearInterval(timer)
+      stopWatching()
+    }
+  }
+
+  private async open(): Promise<void> {
+    const {api, session, slice, plan, consumer} = this
+    const {pending, after, isUnused, bound} = await consumer.create()
+
+    // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
+    if (session.hasBegun || session.isFollowing) await session.checkStream(api)
+    this.ended.signal.throwIfAborted()
+    if (plan.mode === 'push' && !bound) return this.end({kind: 'unreachable inbox'})
+
+    // These starts would mean another message the next time.
+    if ('new' in plan.start || ('last' in plan.start && isUnused)) {
+      plan.start = {sequence: plus(after, 1)}
+    }
+    if (slice.end === 'pending' && isUnused) plan.left = Math.min(plan.left, pending)
+
+    session.hasBegun = true
+    this.isOpen = true
+    this.receiver.ready?.()
+    consumer.start()
+    if (consumer.pending() === 0) this.idle()
+  }
+
+  private end(outcome: Outcome): void {
+    this.ended.abort()
+    this.consumer.stop()
+    this.resolve(outcome)
+  }
+
+  message(frame: Frame, delivery: Delivery): void {
+    const {session, slice, plan} = this
+    const {sequence} = delivery
+    plan.lostEarly = 0
+
+    let isDone = isBehind(slice, delivery)
+    if (!isDone && sequence > session.position) {
+      plan.left--
+      isDone = session.deliver(this.receiver, frame, delivery)
+    }
+
+    if (isDone || sequence === slice.end) this.end({kind: 'done'})
+    else if (delivery.pending === 0 || plan.left <= 0) this.idle()
+  }
+
+  chunk(): void {
+    this.receiver.chunk?.()
+  }
+
+  get busy(): Promise<void> | undefined {
+    return this.receiver.busy
+  }
+
+  idle(): void {
+    if (this.ended.signal.aborted) return
+    if (this.slice.end === undefined) this.session.noteProgress()
+    else this.checkEnd().catch((error) => this.end({kind: 'lost', error}))
+  }
+
+  lost(reason: string, exitCode: number = ExitCode.Timeout): void {
+    this.end({kind: 'lost', error: new CliError(reason, {exitCode})})
+  }
+
+  error = (error: unknown): void => this.end({kind: 'failed', error})
+
+  /**
+   * The consumer has no more messages. Its server may be behind the leader, so the leader decides
+   * whether this is the end.
+   */
+  private async checkEnd(): Promise<void> {
+    const {api, session, slice, plan} = this
+    if (plan.trustsConsumer) {
+      if (plan.left <= 0 || this.consumer.pending() === 0) this.end({kind: 'done'})
+      return
+    }
+    if (this.isCheckingEnd) return
+
+    const {position} = session
+    this.isCheckingEnd = true
+    try {
+      const isEnd = await reachedEnd(api, slice, position)
+      if (position !== session.position) this.disagreements = 0
+      else if (isEnd) this.end({kind: 'done'})
+      else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
+    } catch (error) {
+      if (!isDenied(error)) throw error
+      session.warn(`${(error as Error).message}: the end is where the consumer has no more`)
+      plan.trustsConsumer = true
+      this.idle()
+    } finally {
+      this.isCheckingEnd = false
+    }
+  }
+
+  private beat(): void {
+    const {api, session, plan, consumer} = this
+    if (!this.isOpen) return
+
+    // A cluster restores the consumers of a server that restarts, also if their stream is now empty.
+    const {isClustered, replicas} = session.state ?? {}
+    if (isClustered && replicas === 1 && session.isCheckDue) {
+      session.checkStream(api).catch((error) => this.end({kind: 'lost', error}))
+    }
+
+    const allowed = Math.min(MISSED_HEARTBEATS * 2 ** plan.lostEarly, MAX_MISSED_HEARTBEATS)
+    if (consumer.beat() <= allowed) return
+
+    plan.lostEarly++
+    if (plan.mode === 'push') plan.mode = 'pull'
+    else if (consumer.isCutShort()) plan.mode = 'single'
+    this.lost('the consumer has fallen silent')
+  }
+}
+
+/** Whether a request failed for lack of a connection or a leader. */
+function isOutage(error: unknown): boolean {
+  const {exitCode} = describeError(error)
+  return exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout || isTemporary(error)
+}

@@ -1,0 +1,103 @@
+import {CliError, ExitCode} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
+import {poll} from '../../base/retry.ts'
+import type {Delivered} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api.ts'
+import {getMessage} from './get.ts'
+import {isForbidden} from './getter.ts'
+import {type SequenceRange, streamState} from './start.ts'
+
+/** How long a new leader may take to apply the messages that the old one has stored. */
+const CATCH_UP = {timeout: 3000, interval: 250}
+
+/** The stream has other messages under the sequences that were read. */
+export class StreamReplacedError extends CliError {
+  constructor(message: string) {
+    super(message, {exitCode: ExitCode.Partial})
+  }
+}
+
+/** A message that the stream has had. Its time is in milliseconds since the epoch. */
+type Known = {sequence: Integer; time: number}
+
+/**
+ * Notices if a stream was created again, or went back to an earlier sequence: after a restore, a
+ * power cut, or a restart with memory storage.
+ */
+export class StreamIdentity {
+  /** The state at the last check. */
+  state: SequenceRange
+  private readonly stream: string
+  /** The newest message, if it was read after that check. */
+  private newest: Known
+  private canGet = true
+
+  constructor(stream: string, state: SequenceRange) {
+    this.stream = stream
+    this.state = state
+    this.newest = toLastMessage(state)
+  }
+
+  note(delivered: Delivered): void {
+    const {sequence} = delivered
+    if (sequence > this.newest.sequence) this.newest = {sequence, time: delivered.time}
+  }
+
+  /** @throws StreamReplacedError; as JetStreamApi.request */
+  async check(api: JetStreamApi): Promise<void> {
+    const {stream, newest, state: before} = this
+    const state = await poll(() => streamState(api, stream), {
+      ...CATCH_UP,
+      until: (now) =>
+        now.lastSequence >= newest.sequence || now.replicas === 1 || isRecreated(before, now),
+    })
+
+    if (isRecreated(before, state)) {
+      throw new StreamReplacedError(`the stream ${stream} was deleted and created again`)
+    }
+
+    // New messages of another stream may have been read since the last check.
+    const last = toLastMessage(before)
+    for (const known of newest.sequence > last.sequence ? [last, newest] : [last]) {
+      if (!(await this.isReplaced(api, known, state))) continue
+      throw new StreamReplacedError(`the stream ${stream} went back to an earlier sequence`)
+    }
+
+    this.state = state
+    if (state.lastSequence > this.newest.sequence) this.newest = toLastMessage(state)
+  }
+
+  private async isReplaced(api: JetStreamApi, known: Known, state: SequenceRange) {
+    const {sequence, time} = known
+    if (state.lastSequence < sequence) return true
+
+    const isLater = (other: number) => time > 0 && other >= time + 1
+    if (state.messages === 0 || state.firstSequence > sequence) return false
+    if (state.lastSequence === sequence && !isLater(state.lastTime)) return false
+
+    const stored = await this.get(api, sequence)
+    return isLater(stored ? Date.parse(stored.time) : state.firstTime)
+  }
+
+  private async get(api: JetStreamApi, seq: Integer) {
+    try {
+      return this.canGet ? await getMessage(api, this.stream, {seq}) : undefined
+    } catch (error) {
+      if (!isForbidden(api, error)) throw error
+      this.canGet = false
+      return undefined
+    }
+  }
+}
+
+const toLastMessage = (state: SequenceRange): Known => ({
+  sequence: state.lastSequence,
+  time: state.lastTime,
+})
+
+/**
+ * Another creation time alone proves nothing: after an update and a restart, server 2.10 reports
+ * the time of the restart before.
+ */
+const isRecreated = (before: SequenceRange, now: SequenceRange): boolean =>
+  now.created !== before.created && Date.parse(now.created) >= before.time

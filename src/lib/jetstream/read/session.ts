@@ -1,0 +1,209 @@
+import {describeError, ExitCode, isDenied, NotFoundError} from '../../base/errors.ts'
+import type {Integer} from '../../base/integers.ts'
+import {delay} from '../../base/timer.ts'
+import {whileConnected} from '../../connection/watch.ts'
+import {isConnected} from '../../wire/internals.ts'
+import {checkLiveness} from '../../wire/liveness.ts'
+import type {Delivered, Receiver} from '../../wire/receiver.ts'
+import type {Frame} from '../../wire/scanner.ts'
+import {isNotFound, type JetStreamApi} from '../api.ts'
+import {createDisconnectedError, Outage} from '../outage.ts'
+import {StreamIdentity, StreamReplacedError} from './identity.ts'
+import {stateIfPermitted} from './method.ts'
+import {allowsNoConsumer, type OrderedConsumer} from './ordered.ts'
+import type {ReadContext, Slice} from './slice.ts'
+import type {SequenceRange} from './start.ts'
+
+const RETRY_MS = 250
+const RECONNECT_POLL_MS = 50
+/** Time between two checks that it is still the same stream, where nothing else would show it. */
+const CHECK_MS = 5000
+
+type SessionOptions = Pick<Slice, 'stream' | 'state' | 'retention'> &
+  ReadContext & {
+    /** Reading has no end, and never gives up. */
+    isFollowing: boolean
+    /** The stream was available before, so wait for it if it is not available now. */
+    resumes?: boolean
+  }
+
+/** What a reader keeps across consumers, connections and slices of one stream. */
+export class ReadSession {
+  /** Its requests fail after the end of the session. */
+  readonly api: JetStreamApi
+  readonly stream: string
+  readonly warn: (text: string) => void
+  readonly isFollowing: boolean
+  /** Aborted at the end of the session. */
+  readonly signal: AbortSignal
+  /** Sequence of the last message, or the one before the start. */
+  position: Integer = 0
+  /** Whether a receiver wants no more messages. */
+  isSatisfied = false
+  /** Whether the stream has been available, so that an error is probably temporary. */
+  hasBegun: boolean
+  /** Temporary consumers that may still exist. */
+  readonly consumers = new Set<OrderedConsumer>()
+  private readonly ended = new AbortController()
+  private readonly outage: Outage
+  /** Undefined if the user may not ask for the state of the stream. */
+  private identity: StreamIdentity | undefined
+  private checkedAt = performance.now()
+
+  private constructor(api: JetStreamApi, {stream, warn, isFollowing, resumes}: SessionOptions) {
+    this.signal = this.ended.signal
+    this.api = api.until(this.signal)
+    this.stream = stream
+    this.warn = warn
+    this.isFollowing = isFollowing
+    this.hasBegun = resumes === true
+    this.outage = new Outage({source: `stream ${stream}`, isLimited: !isFollowing, warn})
+  }
+
+  /**
+   * Resolves when `read` does, or when it is interrupted.
+   *
+   * @throws what `read` throws; CliError (5) when the connection is closed for good
+   */
+  static async run(
+    api: JetStreamApi,
+    options: SessionOptions,
+    read: (session: ReadSession) => Promise<void>,
+  ): Promise<void> {
+    const {interrupt} = options
+    if (interrupt?.aborted) return
+
+    const session = new ReadSession(api, options)
+    const reading = session.identify(options).then(() => read(session))
+    try {
+      await whileConnected(api.connection, reading, {interrupt})
+    } catch (error) {
+      if (error instanceof StreamReplacedError) error.hint = session.describeProgress()
+      throw error
+    } finally {
+      session.ended.abort()
+      await session.removeConsumers()
+    }
+  }
+
+  private async identify({state: given, retention}: SessionOptions): Promise<void> {
+    if (retention) return
+    const state = given ?? (await this.begin(() => stateIfPermitted(this.api, this.stream)))
+    this.identity = state && new StreamIdentity(this.stream, state)
+  }
+
+  /** The state at the last check; undefined if the user may not ask for it. */
+  get state(): SequenceRange | undefined {
+    return this.identity?.state
+  }
+
+  /** Passes on a message. Returns true if the receiver wants no more. */
+  deliver(receiver: Receiver, frame: Frame, delivered: Delivered): boolean {
+    this.noteProgress()
+    this.position = delivered.sequence
+    this.identity?.note(delivered)
+    this.isSatisfied = receiver.message(frame, delivered) === true
+    return this.isSatisfied
+  }
+
+  /** Ends an outage. */
+  noteProgress(): void {
+    const {cause} = this.outage
+    if (cause === undefined) return
+
+    this.outage.end()
+    this.warn(`Reading goes on after sequence ${this.position}: ${describeError(cause).message}`)
+  }
+
+  /**
+   * Updates `state`.
+   *
+   * @throws StreamReplacedError; as JetStreamApi.request
+   */
+  async checkStream(api = this.api): Promise<void> {
+    this.checkedAt = performance.now()
+    try {
+      await this.identity?.check(api)
+    } catch (error) {
+      // The permissions of a user can change.
+      if (!isDenied(error)) throw error
+      this.identity = undefined
+    }
+  }
+
+  get isCheckDue(): boolean {
+    return performance.now() - this.checkedAt >= CHECK_MS
+  }
+
+  /** Like `retry`, but at the beginning of a session only a lost connection is waited for. */
+  async begin<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work()
+    } catch (error) {
+      if (!this.hasBegun && describeError(error).exitCode !== ExitCode.Unreachable) throw error
+      await this.recover(error)
+      return this.retry(work)
+    }
+  }
+
+  /**
+   * Repeats requests while the stream is unavailable.
+   *
+   * @throws as `recover`
+   */
+  async retry<T>(work: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        const result = await work()
+        this.noteProgress()
+        return result
+      } catch (error) {
+        await this.recover(error)
+      }
+    }
+  }
+
+  /**
+   * Resolves when the next attempt is due after a failed one.
+   *
+   * @throws NotFoundError if the stream was deleted; the error if another attempt would not help; as
+   *   Outage.report
+   */
+  async recover(error: unknown): Promise<void> {
+    const {api, stream, signal, outage} = this
+    signal.throwIfAborted()
+    if (isNotFound(error)) {
+      const message = `the stream ${stream} is gone, it was deleted while it was read`
+      throw new NotFoundError(message, this.describeProgress())
+    }
+    if (isFinal(error)) throw error
+
+    const isRepeated = outage.cause !== undefined
+    this.hasBegun = true
+    outage.report(error)
+    checkLiveness(api.connection)
+    if (isRepeated) await delay(RETRY_MS, signal)
+
+    while (!isConnected(api.connection)) {
+      outage.report(createDisconnectedError())
+      await delay(RECONNECT_POLL_MS, signal)
+    }
+  }
+
+  async removeConsumers(): Promise<void> {
+    const remove = async (consumer: OrderedConsumer) => {
+      if (await consumer.remove()) this.consumers.delete(consumer)
+    }
+    await Promise.all([...this.consumers].map(remove))
+  }
+
+  private describeProgress(): string {
+    return `everything up to sequence ${this.position} was read`
+  }
+}
+
+const isFinal = (error: unknown): boolean =>
+  isDenied(error) ||
+  allowsNoConsumer(error) ||
+  error instanceof StreamReplacedError ||
+  describeError(error).stack !== undefined
