@@ -1,4 +1,4 @@
-import type {CliError} from '../base/errors.ts'
+import {CliError, ExitCode} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {delay} from '../base/timer.ts'
 import {getServerInfo} from '../connection/servers.ts'
@@ -220,14 +220,22 @@ class StoreRun {
   private checkStored(failure: unknown): void {
     const {refusals, stored, signal, flags, unit} = this
     const {warn} = this.reporter
-    const {pending, late} = this.publisher
+    const {pending, reordered} = this.publisher
     const isFailed = refusals.count > 0
 
-    if (late > 0) {
-      warn(`Out of order: ${counted(late, 'message')}, sent again after later ones were stored`)
+    if (reordered > 0) {
+      warn(
+        `Out of order: ${counted(reordered, 'message')}, sent again after later ones were stored`,
+      )
     }
 
-    if (!isFailed && !failure && !signal.aborted) return
+    if (!isFailed && !failure && !signal.aborted) {
+      if (reordered === 0 || flags['keep-going']) return
+      throw new CliError('all messages are stored, but not in their order', {
+        exitCode: ExitCode.Partial,
+        hint: '--keep-going accepts this',
+      })
+    }
     if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {
       for (const text of refusals.list()) warn(text)
     }

@@ -19,6 +19,7 @@ export type PendingMessage<T> = {
   sent: number
   /** Waits to be sent again. */
   held: boolean
+  isResent: boolean
   /** It was sent again after later ones had been stored. */
   isBehind: boolean
   /** Set once it may have been stored without an acknowledgement. */
@@ -47,6 +48,10 @@ export class InFlight<T extends Outgoing> {
    * flight, and the highest sequence.
    */
   readonly sequences = new Map<string, {before?: Integer; highest: Integer}>()
+  /** How many messages are stored after others that were sent later. */
+  reordered = 0
+  /** The messages that were stored when they were sent again, each with the sequence before it. */
+  private resent: {ack: PubAck; after: Integer}[] = []
   private readonly messages = new Map<number, PendingMessage<T>>()
   private bytes = 0
   private last = 0
@@ -91,6 +96,7 @@ export class InFlight<T extends Outgoing> {
       firstSent: now,
       sent: now,
       held: false,
+      isResent: false,
       isBehind: false,
     }
     this.messages.set(number, message)
@@ -109,12 +115,31 @@ export class InFlight<T extends Outgoing> {
     const [oldest] = this.messages.keys()
     this.remove(message)
     this.lastStored = Math.max(this.lastStored, message.number)
+    if (ack?.duplicate && message.unknown) this.countReordered(message, ack)
     if (!ack || ack.duplicate) return
 
     const known = this.sequences.get(ack.stream) ?? {highest: ack.seq}
+    if (message.isBehind) this.reordered++
+    else if (message.isResent) this.resent.push({ack, after: known.before ?? 0})
+    else if (this.resent.length > 0) this.resent = []
+
     if (oldest === message.number) known.before = ack.seq
     if (ack.seq > known.highest) known.highest = ack.seq
     this.sequences.set(ack.stream, known)
+  }
+
+  /**
+   * A message whose acknowledgement was lost may be stored after later ones, or before those that
+   * were sent again.
+   */
+  private countReordered({isBehind}: PendingMessage<T>, {stream, seq}: PubAck): void {
+    const {resent, sequences} = this
+    if (isBehind && seq > (sequences.get(stream)?.highest ?? seq)) this.reordered++
+
+    const index = resent.findIndex(
+      ({ack, after}) => ack.stream === stream && after < seq && seq < ack.seq,
+    )
+    if (index >= 0) this.reordered += resent.splice(index).length
   }
 
   hold(
@@ -128,7 +153,7 @@ export class InFlight<T extends Outgoing> {
 
   release(message: PendingMessage<T>): void {
     this.held--
-    Object.assign(message, {held: false, error: undefined, sent: performance.now()})
+    Object.assign(message, {held: false, isResent: true, error: undefined, sent: performance.now()})
   }
 
   /**

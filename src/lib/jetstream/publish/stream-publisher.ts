@@ -50,7 +50,7 @@ type StreamPublisherOptions<T> = {
  * subscription.
  *
  * - Order: messages leave in the order of `send`. Without `outOfOrder` none is sent again once a
- *   later one is stored.
+ *   later one is known to be stored. If that turns out afterwards, it counts in `reordered`.
  * - Retries: a message that was not stored (no leader) is sent again. One without an answer is sent
  *   again only if it has a message id that the stream still remembers, which rules out a duplicate.
  * - Time: a message is overdue after the API's timeout. It is then sent again for the same time, or
@@ -59,8 +59,6 @@ type StreamPublisherOptions<T> = {
  *   become overdue.
  */
 export class StreamPublisher<T extends Outgoing = Outgoing> {
-  /** How many messages are stored after others that were sent later. */
-  late = 0
   private readonly api: JetStreamApi
   private readonly options: StreamPublisherOptions<T>
   private readonly inbox: string
@@ -133,6 +131,11 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   /** How many messages have no answer yet. */
   get pending(): number {
     return this.inFlight.size
+  }
+
+  /** How many messages are stored after others that were sent later. */
+  get reordered(): number {
+    return this.inFlight.reordered
   }
 
   /** Sends a message and reports the outcome to the callbacks. Must not be called while `full`. */
@@ -233,9 +236,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       inFlight.remove(message)
       options.onRefused(message.item, outcome.error)
     } else {
-      const ack = outcome.kind === 'stored' ? outcome.ack : undefined
-      if (message.isBehind && !ack?.duplicate) this.late++
-      this.stored(message, ack)
+      this.stored(message, outcome.kind === 'stored' ? outcome.ack : undefined)
     }
   }
 
