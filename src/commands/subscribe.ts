@@ -188,7 +188,10 @@ ${COMMAND_HELP}`
 
   private async openAcknowledger({expect, count = expect}: SubscribeFlags) {
     const {Acknowledger} = await import('../lib/jetstream/consume/acknowledger.ts')
-    return new Acknowledger(await this.connect(), {kind: '+ACK', counted: Boolean(count)})
+    const {createPolicyLookup} = await import('../lib/jetstream/consume/look-up.ts')
+    const api = await this.jetstream()
+    const needsNone = createPolicyLookup(api)
+    return new Acknowledger(api.connection, {kind: '+ACK', counted: Boolean(count), needsNone})
   }
 
   private describe({subjects, replies, ignore}: ReceptionOptions, {ack}: SubscribeFlags): void {

@@ -52,6 +52,13 @@ ${COMMAND_HELP}`
     const {args, flags} = await this.parse(ConsumerNext)
     const kind = chooseAcknowledgement(flags)
     const command = readCommand(flags)
+    if (command && flags.count === 0) {
+      throw new UsageError(
+        '--count 0 would run --command for no message',
+        `to process all messages, use: nats sub --stream ${args.stream} --durable ${args.consumer} --command …`,
+      )
+    }
+
     const printing = await this.codecs.printing(flags, 'delivered')
     const api = await this.jetstream()
     const options = {all: flags.all}

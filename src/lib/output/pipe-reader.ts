@@ -3,20 +3,24 @@ import {Socket} from 'node:net'
 import {delay} from '../base/timer.ts'
 import {OutputClosed} from './stdout.ts'
 
-/** Notices immediately when the reader of a pipe at stdout exits, not only with the next write. */
+/** Notices immediately when the reader of a pipe exits, not only with the next write. */
 export class PipeReader {
   /** Rejects with OutputClosed. */
   readonly gone: Promise<never>
+  /** Whether the output is a pipe or a socket, whose reader can exit. */
+  readonly isPipe: boolean
   /** Undefined if the system does not report it. */
   private readonly stop: (() => void) | undefined
 
-  constructor() {
+  constructor(fd = 1) {
     let exited = () => {}
     this.gone = new Promise((_, reject) => {
       exited = () => reject(new OutputClosed())
     })
     this.gone.catch(() => {})
-    if (fstatSync(1).isFIFO()) this.stop = watch(exited)
+    const stats = fstatSync(fd)
+    this.isPipe = stats.isFIFO() || stats.isSocket()
+    if (stats.isFIFO()) this.stop = watch(fd, exited)
   }
 
   get isWatched(): boolean {
@@ -38,13 +42,13 @@ export class PipeReader {
 }
 
 /**
- * Calls `exited` when the last reader of stdout exits.
+ * Calls `exited` when the last reader of an output exits.
  *
  * @returns a function that stops watching
  */
-function watch(exited: () => void): (() => void) | undefined {
+function watch(output: number, exited: () => void): (() => void) | undefined {
   try {
-    const fd = openSync('/proc/self/fd/1', constants.O_WRONLY | constants.O_NONBLOCK)
+    const fd = openSync(`/proc/self/fd/${output}`, constants.O_WRONLY | constants.O_NONBLOCK)
     return EXECUTABLE === 'bun' ? watchWithBun(fd, exited) : watchWithNode(fd, exited)
   } catch {
     return undefined

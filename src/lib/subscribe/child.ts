@@ -19,7 +19,7 @@ type ChildOptions = {
   shell?: boolean
 }
 
-type ChildExit = {code: number | null; signal: NodeJS.Signals | null}
+export type ChildExit = {code: number | null; signal: NodeJS.Signals | null}
 
 /**
  * Runs a program that writes directly to our output, and does not outlive this command.

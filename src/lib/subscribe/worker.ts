@@ -14,9 +14,10 @@ import type {Message} from '../message/headers.ts'
 import {describeFailure, fitVariable, toVariables} from '../message/program.ts'
 import {headerLines} from '../message/record.ts'
 import {counted, goDuration, number} from '../output/human.ts'
+import {PipeReader} from '../output/pipe-reader.ts'
 import type {Delivered} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
-import {runChild} from './child.ts'
+import {type ChildExit, runChild} from './child.ts'
 import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
 import {type Details, type MessageSink, toMessage} from './writers.ts'
 
@@ -26,6 +27,11 @@ type WorkerOptions = MessageCommand & {
   interrupt: AbortSignal
   warn: (text: string) => void
 }
+
+/** The exit code of a shell whose command has died of SIGPIPE. */
+const SIGPIPE_CODE = 141
+/** Time for the system to report that the reader of a pipe has exited. */
+const READER_MS = 20
 
 type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply: string}
 
@@ -37,6 +43,8 @@ export class Worker implements MessageSink {
   private consumer!: {api: JetStreamApi; info: ConsumerInfo}
   /** The message of the running program, and those that a push consumer has sent ahead. */
   private readonly jobs: Job[] = []
+  /** The readers of stdout and stderr, which the program shares. */
+  private readonly readers = [new PipeReader(1), new PipeReader(2)]
   private total = 0
   private failures = 0
   /** Stays rejected after an error, so that no further program starts. */
@@ -86,6 +94,7 @@ export class Worker implements MessageSink {
   async stop(): Promise<void> {
     this.stopped.abort()
     await this.working?.catch(() => {})
+    for (const reader of this.readers) reader.close()
   }
 
   private async work(): Promise<void> {
@@ -100,7 +109,10 @@ export class Worker implements MessageSink {
 
         // Another "in progress" would replace the delay of a negative acknowledgement.
         jobs.shift()
-        await sendConfirmed(api.connection, job.reply, acknowledgement, this.signal)
+        if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.signal)) continue
+        this.options.warn(
+          `The acknowledgement of message ${job.sequence} was not confirmed: it may be delivered again`,
+        )
       }
     } finally {
       stopReporting()
@@ -133,7 +145,7 @@ export class Worker implements MessageSink {
     this.signal.throwIfAborted()
 
     // Each further message would fail in the same way, and use up its deliveries.
-    if (signal === 'SIGPIPE') {
+    if (code !== 0 && (await this.hasLostReader({code, signal}))) {
       throw new CliError(`--command: the reader of the output of ${program} has exited`, {hint})
     }
 
@@ -146,6 +158,19 @@ export class Worker implements MessageSink {
     const outcome = isFinal ? 'terminated' : this.describeNak(job)
     warn(`Message ${sequence} on "${message.subject}": ${program}: ${failure}; ${outcome}`)
     return isFinal ? '+TERM' : encodeNak(nakDelay)
+  }
+
+  /** Programs report a closed pipe in many ways: Python with exit code 120, Node with 1. */
+  private async hasLostReader({code, signal}: ChildExit): Promise<boolean> {
+    const pipes = this.readers.filter(({isPipe}) => isPipe)
+    const isSigpipe = signal === 'SIGPIPE' || code === SIGPIPE_CODE
+    if (isSigpipe && pipes.some(({isWatched}) => !isWatched)) return true
+
+    const watched = pipes.filter(({isWatched}) => isWatched)
+    return Promise.all(watched.map((reader) => reader.stays(READER_MS))).then(
+      () => false,
+      () => true,
+    )
   }
 
   private describeNak({deliveries = 1}: Job): string {

@@ -48,6 +48,11 @@ export type AcknowledgerOptions = {
    * written.
    */
   counted: boolean
+  /**
+   * For messages of unknown consumers: whether the consumer of a reply subject never confirms an
+   * acknowledgement, because it needs none.
+   */
+  needsNone?(reply: string): Promise<boolean>
 }
 
 type FinishOptions = {
@@ -72,6 +77,7 @@ export class Acknowledger {
   private unconfirmed: Batch[] = []
   private readonly reader = new PipeReader()
   private readonly counted: boolean
+  private readonly needsNone: AcknowledgerOptions['needsNone']
   /**
    * Blocks that may still be in the pipe: the output position of their ends, and what to call when
    * they are read.
@@ -85,16 +91,18 @@ export class Acknowledger {
   /** Rejects with a PermissionViolationError if this user may not acknowledge. */
   private readonly refused: Promise<never>
 
-  constructor(connection: NatsConnection, {kind, counted}: AcknowledgerOptions) {
+  constructor(connection: NatsConnection, {kind, counted, needsNone}: AcknowledgerOptions) {
     this.connection = connection
     this.kind = kind
     this.counted = counted
+    this.needsNone = needsNone
     this.inbox = createInbox(inboxPrefix(connection))
 
     this.subscription = connection.subscribe(`${this.inbox}.*`, {
       callback: (_error, {subject, headers}) => {
         // Without a leader there are no responders, and the batch is sent again.
         if (headers?.code !== NO_RESPONDERS) this.confirm(subject)
+        else void this.dropIfNeedless(subject)
       },
     })
     this.retries = setInterval(() => this.resendLate(), RETRY_MS)
@@ -147,7 +155,15 @@ export class Acknowledger {
   private resendLate(): void {
     const late = this.unconfirmed.filter(({sent}) => performance.now() - sent >= LATE_MS)
     if (late.length > 0) checkLiveness(this.connection)
-    for (const batch of late) this.transmit(batch)
+    for (const batch of late) {
+      this.transmit(batch)
+      void this.dropIfNeedless(batch.confirmation)
+    }
+  }
+
+  private async dropIfNeedless(subject: string): Promise<void> {
+    const last = this.unconfirmed.find(({confirmation}) => confirmation === subject)?.replies.at(-1)
+    if (last && (await this.needsNone?.(last))) this.confirm(subject)
   }
 
   /**

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
+import {describeError, ExitCode, UsageError} from '../../base/errors.ts'
 import {retry} from '../../base/retry.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../consumers.ts'
@@ -53,14 +53,15 @@ export function reportProgress(
 /**
  * Sends an acknowledgement of any kind, and repeats it until the server confirms it.
  *
- * @throws CliError (4) if this user may not acknowledge, (6) if there is no confirmation
+ * @returns false without a confirmation: a server that has crashed may have lost the message
+ * @throws CliError (4) if this user may not acknowledge; the reason of the signal
  */
 export async function sendConfirmed(
   connection: NatsConnection,
   reply: string,
   body: string,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const isRefusal = (error: unknown) => describeError(error).exitCode === ExitCode.Auth
   const send = (attempt: number) => {
     if (attempt > 1) checkLiveness(connection)
@@ -74,12 +75,10 @@ export async function sendConfirmed(
       signal,
       shouldRetry: (error) => !isRefusal(error) && !connection.isClosed(),
     })
+    return true
   } catch (error) {
     if (isRefusal(error)) throw error
-    throw new CliError('1 acknowledgement not confirmed', {
-      exitCode: ExitCode.Timeout,
-      hint: 'the program has run for this message, which may be delivered again',
-      cause: error,
-    })
+    signal.throwIfAborted()
+    return false
   }
 }
