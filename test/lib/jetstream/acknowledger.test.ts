@@ -44,3 +44,17 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
   await confirming
   expect(isConfirmed).toBe(true)
 })
+
+test('"no responders" confirms nothing', async () => {
+  const server = await startServer()
+  const connection = await openConnection(resolveSettings({server: server.url}, {}), {warn() {}})
+  onTestFinished(() => closeConnection(connection))
+
+  const acknowledger = new Acknowledger(connection, {kind: '+ACK', counted: true})
+  acknowledger.sendWhenRead({replies: ['nobody'], taken: undefined, end: 0, pending: 0})
+  // The response arrives before the second PONG.
+  const answered = connection.flush().then(() => connection.flush())
+  await expect(acknowledger.finish(answered, {timeout: () => 50, warn() {}})).rejects.toThrow(
+    '1 acknowledgement not confirmed',
+  )
+})
