@@ -55,7 +55,7 @@ const sessions = {
 
 export default defineConfig({
   plugins: [sessions],
-  define: {VERSION: JSON.stringify(version)},
+  define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
   test: {
     include,
     exclude: [...configDefaults.exclude, ...exclude],

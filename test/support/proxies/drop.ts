@@ -1,3 +1,4 @@
+import {splitOperations} from './operations.ts'
 import {startProxy} from './proxy.ts'
 
 /**
@@ -11,21 +12,8 @@ export async function startDroppingProxy(
 ): Promise<{url: string}> {
   let seen = 0
   return startProxy(server, (client, upstream) => {
-    let kept = Buffer.alloc(0)
-    client.on('data', (data) => {
-      kept = Buffer.concat([kept, data])
-      for (;;) {
-        const end = kept.indexOf('\r\n')
-        if (end < 0) return
-
-        const first = kept.toString('latin1', 0, end)
-        const body = /^H?PUB .* (\d+)$/.exec(first)
-        const size = end + 2 + (body ? Number(body[1]) + 2 : 0)
-        if (kept.length < size) return
-
-        if (!line.test(first) || ++seen !== n) upstream.write(kept.subarray(0, size))
-        kept = kept.subarray(size)
-      }
+    splitOperations(client, (first, bytes) => {
+      if (!line.test(first) || ++seen !== n) upstream.write(bytes)
     })
     upstream.pipe(client)
   })

@@ -1,0 +1,126 @@
+import {expect} from 'vitest'
+import {Acknowledger} from '../../src/lib/jetstream/consume/acknowledger.ts'
+import {Pull} from '../../src/lib/jetstream/consume/pull.ts'
+import {Push} from '../../src/lib/jetstream/consume/push.ts'
+import {sendConfirmed} from '../../src/lib/jetstream/consume/replies.ts'
+import {type ConsumerInfo, consumerInfo} from '../../src/lib/jetstream/consumers.ts'
+import type {Receiver} from '../../src/lib/wire/receiver.ts'
+import {type Scenario, sweep} from '../support/faults/sweep.ts'
+import type {Context} from '../support/faults/trial.ts'
+
+const MESSAGES = 3
+/** The server redelivers in real time, which is a second of the clock. */
+const ACK_WAIT_MS = 10
+const SPEED = 100
+
+type Source = (context: Context, info: ConsumerInfo, receiver: Receiver) => Promise<void>
+
+const fetchSome: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {count: 100, timeout: api.timeout, warn, interrupt}).run()
+
+const pull: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {count: Infinity, timeout: Infinity, warn, interrupt}).run()
+
+const pullOne: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Pull(api, info, receiver, {
+    count: Infinity,
+    timeout: Infinity,
+    batch: 1,
+    warn,
+    interrupt,
+  }).run()
+
+const push: Source = ({api, warn, interrupt}, info, receiver) =>
+  new Push(api, info, receiver, {warn, interrupt}).run()
+
+/** Acknowledges messages, and waits for the work and all confirmations. */
+type Acknowledging = (context: Context) => {
+  send(reply: string): void
+  busy?: Promise<void>
+  finish(work: Promise<void>): Promise<unknown>
+}
+
+const inBatches: Acknowledging = ({api, warn}) => {
+  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', counted: true})
+  return {
+    send: (reply) =>
+      acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),
+    finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, warn}),
+  }
+}
+
+/** As for `--command`. */
+const oneByOne: Acknowledging = ({api}) => {
+  const {signal} = new AbortController()
+  return {
+    send(reply) {
+      this.busy = sendConfirmed(api.connection, reply, '+ACK', signal).then(() => {})
+    },
+    finish(work) {
+      return work.then(() => this.busy)
+    },
+  }
+}
+
+/**
+ * An existing consumer delivers each message at least once. With one unacknowledged message at a
+ * time, they are in order.
+ */
+const consume = (name: string, source: Source, acknowledging: Acknowledging): Scenario => ({
+  name,
+  async play(trial) {
+    const {stream, client} = trial
+    const follows = source !== fetchSome
+    await stream.create(MESSAGES)
+    const config = {
+      durable_name: 'C',
+      ack_policy: 'explicit',
+      ack_wait: ACK_WAIT_MS * 1e6,
+      max_ack_pending: 1,
+      deliver_subject: source === push ? `push.${stream.name}` : undefined,
+    }
+    await client.api(`CONSUMER.CREATE.${stream.name}.C`, {stream_name: stream.name, config})
+
+    // Server 2.10 can drop a message for good if the subscriber leaves while it is sent.
+    const other = client.nc.subscribe(`push.${stream.name}`, {callback() {}})
+
+    const shown = new Set<string>()
+    const work = async (context: Context) => {
+      const info = await consumerInfo(context.api, stream.name, 'C')
+      const acknowledger = acknowledging(context)
+      const receiver: Receiver = {
+        message({body, reply}) {
+          shown.add(String(body))
+          acknowledger.send(reply)
+          if (shown.size === MESSAGES) context.stop()
+        },
+        get busy() {
+          return acknowledger.busy
+        },
+      }
+      await acknowledger.finish(source(context, info, receiver))
+    }
+    await trial.run(work, {follows, speed: SPEED})
+    other.unsubscribe()
+
+    const {ack_floor: floor} = await client.api(`CONSUMER.INFO.${stream.name}.C`)
+    expect([...shown]).toEqual(stream.bodies.slice(0, shown.size))
+    expect(floor.stream_seq, 'acknowledged messages').toBeLessThanOrEqual(shown.size)
+    if (trial.error) return
+
+    if (trial.isDown && shown.size < MESSAGES) {
+      const reasons = trial.warnings.filter(({text}) => /^Cannot read .*: /.test(text))
+      expect(reasons.length, 'warnings that say why nothing is read').toBeGreaterThan(1)
+    } else if (!trial.isDown) {
+      const read = () => client.api(`CONSUMER.INFO.${stream.name}.C`)
+      await expect.poll(read).toMatchObject({ack_floor: {stream_seq: MESSAGES}})
+    }
+  },
+})
+
+await sweep([
+  consume('messages of a pull consumer are fetched', fetchSome, inBatches),
+  consume('a pull consumer is followed', pull, inBatches),
+  consume('a push consumer is followed', push, inBatches),
+  consume('a worker acknowledges one message at a time', pullOne, oneByOne),
+])

@@ -1,0 +1,58 @@
+import {expect} from 'vitest'
+import {Announcement} from '../../src/lib/jetstream/loss/announcement.ts'
+import {deleteStream, purgeStream, sendNewStream} from '../../src/lib/jetstream/loss/requests.ts'
+import {listStreams, streamInfo} from '../../src/lib/jetstream/streams.ts'
+import {sweep} from '../support/faults/sweep.ts'
+import type {Trial} from '../support/faults/trial.ts'
+
+const announce = ({stream}: Trial) => Announcement.forOwnData(stream.name)
+
+async function exists({client, stream}: Trial): Promise<boolean> {
+  const {streams} = await client.api('STREAM.NAMES')
+  return streams?.includes(stream.name) ?? false
+}
+
+await sweep([
+  {
+    name: 'a stream is looked up',
+    async play(trial) {
+      await trial.stream.create(3)
+      const info = await trial.run(({api}) => streamInfo(api, trial.stream.name))
+      if (!trial.error) expect(info?.state.messages).toBe(3)
+    },
+  },
+  {
+    name: 'streams are listed',
+    async play(trial) {
+      await trial.stream.create(0)
+      const listing = await trial.run(({api}) => listStreams(api))
+      const names = listing?.items.map(({config}) => config.name)
+      if (!trial.error) expect(names).toContain(trial.stream.name)
+    },
+  },
+  {
+    name: 'a stream is created',
+    async play(trial) {
+      const config = {name: trial.stream.name, storage: 'memory' as const}
+      await trial.run(({api}) => sendNewStream(api, config, announce(trial)))
+      if (!trial.error) expect(await exists(trial)).toBe(true)
+    },
+  },
+  {
+    name: 'a stream is purged',
+    async play(trial) {
+      const {stream} = trial
+      await stream.create(3)
+      await trial.run(({api}) => purgeStream(api, stream.name, {keep: 1}, announce(trial)))
+      if (!trial.error) expect(await stream.read()).toEqual(['m3'])
+    },
+  },
+  {
+    name: 'a stream is deleted',
+    async play(trial) {
+      await trial.stream.create(0)
+      await trial.run(({api}) => deleteStream(api, trial.stream.name, announce(trial)))
+      if (!trial.error) expect(await exists(trial)).toBe(false)
+    },
+  },
+])

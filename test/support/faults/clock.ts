@@ -1,0 +1,60 @@
+import FakeTimers from '@sinonjs/fake-timers'
+import {failure} from '../../../src/lib/base/errors.ts'
+
+const {setTimeout: setRealTimeout, clearTimeout: clearRealTimeout} = globalThis
+const realNow = performance.now.bind(performance)
+
+/** Waits for real milliseconds, also while a `Clock` is installed. */
+export const sleep = (ms: number): Promise<void> =>
+  new Promise((resolve) => setRealTimeout(resolve, ms))
+
+/** Rejects after real milliseconds. */
+export function failAfter(ms: number): {failed: Promise<never>; cancel(): void} {
+  const {failed, fail} = failure()
+  const timer = setRealTimeout(() => fail(new Error(`no end within ${ms} real ms`)), ms)
+  return {failed, cancel: () => clearRealTimeout(timer)}
+}
+
+/** Lets sockets and promises make progress. */
+export const yieldToSockets = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
+export {realNow}
+
+/** Replaces the timers and clocks of this process. Time passes only in `advance`. */
+export class Clock {
+  private readonly fake = FakeTimers.install({
+    now: Date.now(),
+    toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
+  })
+  private readonly start = this.fake.now
+  private suspension = 0
+
+  /** Milliseconds since the start. */
+  get elapsed(): number {
+    return this.fake.now - this.start
+  }
+
+  /** Makes the next timers fire late, as in a process that is not scheduled. */
+  suspend(ms: number): void {
+    this.suspension = ms
+  }
+
+  /**
+   * Runs the next timer.
+   *
+   * @returns the milliseconds that have passed
+   */
+  advance(): number {
+    const {fake, suspension} = this
+    const before = fake.now
+    this.suspension = 0
+    if (suspension > 0) fake.jump(suspension)
+    else if (fake.countTimers() > 0) fake.next()
+    else fake.tick(1000)
+    return fake.now - before
+  }
+
+  uninstall(): void {
+    this.fake.uninstall()
+  }
+}

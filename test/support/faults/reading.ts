@@ -1,0 +1,100 @@
+import {expect} from 'vitest'
+import type {SubscribeFlags} from '../../../src/lib/subscribe/flags.ts'
+import {readStream} from '../../../src/lib/subscribe/stream/read.ts'
+import type {Scenario} from './sweep.ts'
+import type {Context, Trial} from './trial.ts'
+
+const MESSAGES = 4
+
+/** Reads a stream, and passes each body to `show`. `ready` says that new messages will be read. */
+export type Read = (
+  context: Context & {stream: Trial['stream']; show(body: Buffer): void; ready(): void},
+) => Promise<unknown>
+
+/** Reads like `nats subscribe --stream` with these flags. */
+export const subscribe =
+  (flags: Partial<SubscribeFlags>): Read =>
+  ({api, stream, show, ready, warn, interrupt}) => {
+    const sink = {message: ({body}: {body: Buffer}) => show(body), async end() {}}
+    const trigger = {start: async () => ready()} as never
+    const log = {notice() {}, warn}
+    const all = {...flags, stream: stream.name} as SubscribeFlags
+    return readStream(api, [], all, sink, interrupt, log, {ignore: [], count: 0, trigger})
+  }
+
+type Options = {config?: object; isNew?: boolean}
+
+/** A reader that ends by itself gets exactly the messages of the stream, or fails. */
+export const readToEnd = (name: string, read: Read, {config, isNew}: Options = {}): Scenario => ({
+  name,
+  isNew,
+  canRecreate: true,
+  async play(trial) {
+    const {stream} = trial
+    await stream.create(MESSAGES, config)
+    const shown: string[] = []
+    const show = (body: Buffer) => void shown.push(String(body))
+    await trial.run((context) => read({...context, stream, show, ready() {}}))
+
+    const {bodies, oldBodies} = stream
+    if (!trial.error) {
+      // The new stream may have been read up to the end of the old one.
+      expect([oldBodies, bodies, bodies.slice(0, MESSAGES)]).toContainEqual(shown)
+    } else if (!oldBodies) {
+      expect(shown).toEqual(bodies.slice(0, shown.length))
+    }
+  },
+})
+
+/**
+ * A reader that follows a stream gets its messages and later ones, starts again with a notice if
+ * the stream is created again, and says why it cannot read.
+ */
+export const follow = (
+  name: string,
+  read: Read,
+  {config, isNew, skipsOld}: Options & {skipsOld?: boolean} = {},
+): Scenario => ({
+  name,
+  isNew,
+  canRecreate: true,
+  async play(trial) {
+    const {stream} = trial
+    await stream.create(MESSAGES / 2, config)
+    let shown: string[] = []
+    let storing: Promise<void> | undefined
+    /** The messages that need not be shown. */
+    let skipped = new Set<string>()
+
+    const work = (context: Context) => {
+      const storeMore = () => {
+        if (storing) return
+        if (skipsOld) skipped = new Set(stream.bodies)
+        storing = stream.store(MESSAGES / 2)
+      }
+      const show = (body: Buffer) => {
+        shown.push(String(body))
+        storeMore()
+        const isShown = (one: string) => skipped.has(one) || shown.includes(one)
+        if (!stream.isChanging && stream.bodies.every(isShown)) context.stop()
+        else void stream.changing.then(() => stream.bodies.every(isShown) && context.stop())
+      }
+      const warn = (text: string) => {
+        context.warn(text)
+        if (text.includes('starts again')) shown = []
+      }
+      return read({...context, warn, stream, show, ready: () => skipsOld && storeMore()})
+    }
+    await trial.run(work, {follows: true})
+
+    // A reader may be done before the stream is deleted.
+    const isOld = shown[0]?.startsWith('m') && stream.oldBodies
+    const wanted = (isOld || stream.bodies).filter((body) => !skipped.has(body))
+    const found = shown.filter((body) => !skipped.has(body))
+    expect(found).toEqual(wanted.slice(0, found.length))
+    if (trial.error || found.length === wanted.length || stream.oldBodies) return
+
+    const reasons = trial.warnings.filter(({text}) => /^Cannot read .*: /.test(text))
+    expect(reasons.length, 'warnings that say why nothing is read').toBeGreaterThan(1)
+  },
+})

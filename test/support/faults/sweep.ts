@@ -1,0 +1,130 @@
+import {describe, test} from 'vitest'
+import {generator} from '../random/random.ts'
+import {connectTo} from '../servers/client.ts'
+import {startServer} from '../servers/server.ts'
+import type {ServerVersion} from '../servers/versions.ts'
+import {
+  beginsPair,
+  type Fault,
+  formatFault,
+  listFaults,
+  listSecondFaults,
+  parseFault,
+} from './faults.ts'
+import {Trial} from './trial.ts'
+
+/** `all`, or the faults of one run. By default a sample runs. */
+const {FAULTS} = process.env
+const IS_ALL = FAULTS === 'all'
+const DAY_MS = 86_400_000
+
+/** The sample of each scenario and server: single faults, first ones of pairs, and second ones. */
+const SAMPLE = {singles: 25, firsts: 4, seconds: 8}
+/** The number of steps after a fault that count as its recovery. */
+const RECOVERY_STEPS = 14
+/** A scenario ends after this many wrong runs. */
+const MAX_FAILURES = 3
+
+export type Scenario = {
+  name: string
+  /** Prepares the stream, calls `trial.run`, and checks the outcome. */
+  play(trial: Trial): Promise<void>
+  /** Whether creating the stream again is one of the faults. */
+  canRecreate?: boolean
+  /** Whether it needs a feature of the newest server. */
+  isNew?: boolean
+}
+
+/**
+ * Defines a test for each scenario and server. It counts the steps of a run without faults, and
+ * repeats the run with a fault at each step, and with a second one in the recovery from the first.
+ */
+export async function sweep(scenarios: Scenario[]): Promise<void> {
+  for (const version of ['2.10', 'newest'] satisfies ServerVersion[]) {
+    const server = await startServer({jetstream: true, version})
+    const client = await connectTo(server.url, {pingInterval: DAY_MS})
+
+    describe(`server ${version}`, () => {
+      for (const scenario of scenarios.filter(({isNew}) => !isNew || version === 'newest')) {
+        const title = `server ${version} ${scenario.name}`
+        const createTrial = (faults: Fault[]) => new Trial(server.port, client, faults)
+        const run = () => new Sweep(title, scenario, createTrial).run()
+        test(scenario.name, run, IS_ALL ? DAY_MS : undefined)
+      }
+    })
+  }
+}
+
+class Sweep {
+  private readonly title: string
+  private readonly scenario: Scenario
+  private readonly createTrial: (faults: Fault[]) => Trial
+  private readonly random: ReturnType<typeof generator>
+  private readonly failures: string[] = []
+  private runs = 0
+  private errors = 0
+
+  constructor(title: string, scenario: Scenario, createTrial: (faults: Fault[]) => Trial) {
+    this.title = title
+    this.scenario = scenario
+    this.createTrial = createTrial
+    this.random = generator(Buffer.from(title).reduce((sum, byte) => sum + byte))
+  }
+
+  async run(): Promise<void> {
+    if (FAULTS && !IS_ALL) await this.play(FAULTS.split(',').map(parseFault))
+    else await this.playAll()
+
+    if (IS_ALL) console.log(`${this.title}: ${this.runs} runs, ${this.errors} ended with an error`)
+    if (this.failures.length > 0) throw new Error(this.failures.join('\n\n'))
+  }
+
+  private async playAll(): Promise<void> {
+    const clean = await this.play([])
+    const faults = clean.proxy.steps.flatMap(listFaults)
+    for (const fault of this.choose(faults, SAMPLE.singles)) await this.play([fault])
+
+    for (const first of this.choose(faults.filter(beginsPair), SAMPLE.firsts)) {
+      const {steps, happened} = (await this.play([first])).proxy
+      const index = happened.get(first) ?? steps.length
+      const seconds = steps.slice(index, index + RECOVERY_STEPS + 1).flatMap(listSecondFaults)
+      const isLater = ({side, number, when}: Fault) =>
+        side !== first.side || number !== first.number || when === 'after'
+      for (const second of this.choose(seconds.filter(isLater), SAMPLE.seconds)) {
+        await this.play([first, second])
+      }
+    }
+  }
+
+  private *choose(all: Fault[], count: number): Generator<Fault> {
+    const faults = all.filter(({kind}) => kind !== 'recreate' || this.scenario.canRecreate)
+    for (let i = 0; faults.length > 0 && (IS_ALL || i < count); i++) {
+      if (this.failures.length >= MAX_FAILURES) return
+      yield* faults.splice(IS_ALL ? 0 : this.random.below(faults.length), 1)
+    }
+  }
+
+  private async play(faults: Fault[]): Promise<Trial> {
+    const trial = this.createTrial(faults)
+    try {
+      await this.scenario.play(trial)
+    } catch (error) {
+      if (!trial.proxy) throw error
+      this.failures.push(this.describeFailure(trial, error as Error))
+    }
+
+    this.runs++
+    if (trial.error) this.errors++
+    await trial.stream.remove()
+    return trial
+  }
+
+  private describeFailure({faults, proxy}: Trial, {message}: Error): string {
+    const variable = `FAULTS=${faults.map(formatFault).join(',')}`
+    return [
+      message,
+      `Repeat with: ${variable} npx vitest run test/faults -t '${this.title}$'`,
+      ...proxy.log.slice(0, 100),
+    ].join('\n')
+  }
+}
