@@ -1,7 +1,11 @@
+import {randomUUID} from 'node:crypto'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
+import {startHttpProxy} from '../support/proxies/http.ts'
 import {type SocksProxy, startSocksProxy} from '../support/proxies/socks.ts'
 import {nats} from '../support/run/cli.ts'
+import {NOWHERE} from '../support/servers/nowhere.ts'
 import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
 
 let server: TestServer
@@ -88,4 +92,76 @@ describe('a SOCKS5 proxy that cannot be used', () => {
       expect(stderr).toContain(`--socks-proxy: "${url}" is not a SOCKS5 proxy\n`)
     },
   )
+})
+
+describe('an HTTP proxy', () => {
+  const through = (proxy: string, url: string, ...args: string[]) =>
+    nats(['pub', 'probe', '', '-q', '-s', url, '--http-proxy', `http://${proxy}`, ...args])
+  const SUCCESS = {code: 0, stderr: ''}
+
+  test('relays all schemes', async () => {
+    const {address, asked} = await startHttpProxy()
+    const authority = await certificateAuthority()
+    const certificate = await authority.issue('server')
+    const [port] = await freePorts(1)
+    const secure = await startServer({
+      config: `${tlsConfig(certificate)}\nwebsocket { port: ${port}, ${tlsConfig(certificate)} }`,
+    })
+
+    expect(await through(address, `localhost:${server.port}`)).toMatchObject(SUCCESS)
+    expect(await through(address, server.websocketUrl!)).toMatchObject(SUCCESS)
+    for (const url of [`tls://localhost:${secure.port}`, `wss://localhost:${port}`]) {
+      expect(await through(address, url, '--tlsca', authority.ca)).toMatchObject(SUCCESS)
+    }
+    expect(asked).toHaveLength(4)
+    expect(asked[0]).toBe(`localhost:${server.port}`)
+  })
+
+  test('may send the INFO of the server with its response', async () => {
+    const {address} = await startHttpProxy({isEager: true})
+    expect(await through(address, server.url)).toMatchObject(SUCCESS)
+  })
+
+  test('gets its login, from a flag, a variable or a context, and never prints it', async () => {
+    const password = randomUUID()
+    const {address, asked} = await startHttpProxy({login: `me:${password}`})
+    const url = `http://me:${password}@${address}`
+    const home = temporaryFolder()
+    const results = [
+      await through(`me:${password}@${address}`, server.url),
+      await server.nats('pub a b --trace', {env: {NATS_HTTP_PROXY: url}}),
+      await nats(`context add p -s ${server.url} --http-proxy ${url} --select`, {home}),
+      await nats('context explain --connect', {home}),
+      await nats('context info --json', {home}),
+    ]
+    expect(results.map(({code}) => code)).toEqual([0, 0, 0, 0, 0])
+    expect(results.map(({stdout, stderr}) => stdout + stderr).join()).not.toContain(password)
+    expect(asked).toHaveLength(4)
+  })
+
+  test('is distinguished from the server if it fails', async () => {
+    const {address} = await startHttpProxy({login: 'me:right'})
+    const fails = async (proxy: string, url: string, code: number, text: string) =>
+      expect(await through(proxy, url)).toMatchObject({code, stderr: expect.stringContaining(text)})
+
+    await fails(`me:wrong@${address}`, server.url, 4, 'the HTTP proxy rejected the user')
+    await fails(`me:right@${address}`, NOWHERE, 5, 'cannot connect to 127.0.0.1: 502 Bad Gateway')
+    await fails(`127.0.0.1:${server.port}`, server.url, 5, 'it does not speak HTTP')
+  })
+
+  test('of HTTPS_PROXY is not used, and is mentioned after a failure', async () => {
+    const {address, asked} = await startHttpProxy()
+    const env = {HTTPS_PROXY: `http://${address}`}
+    expect(await server.nats('pub a b -q', {env})).toMatchObject(SUCCESS)
+    await nats.fails(`pub a b -s ${NOWHERE}`, 5, 'pass --http-proxy "$HTTPS_PROXY"', {env})
+    expect(asked).toEqual([])
+  })
+
+  test('by flag wins over a SOCKS5 proxy by variable, and contradicts one by flag', async () => {
+    const {address, asked} = await startHttpProxy()
+    const line = `pub a b -q --http-proxy http://${address}`
+    expect(await server.nats(line, {env: {NATS_SOCKS_PROXY: by(proxy)}})).toMatchObject(SUCCESS)
+    expect(asked).toHaveLength(1)
+    await server.nats.fails(`${line} --socks-proxy ${by(proxy)}`, 2, 'contradict each other')
+  })
 })

@@ -261,3 +261,34 @@ describe('a websocket with TLS', () => {
     ).toMatchObject(refused(5, 'it is not a websocket server', 'use nats:// .*'))
   })
 })
+
+describe('an intermediate authority', () => {
+  /** Starts a server whose certificate comes from `issuer`, and returns the exit codes with a CA. */
+  async function start(issuer: Authority, rootCa?: string) {
+    const {cert, key} = await issuer.issue('server')
+    writeFileSync(cert, readFileSync(cert, 'utf8') + readFileSync(issuer.ca, 'utf8'))
+    const [port] = await freePorts(1)
+    const server = await startServer({config: `${tlsConfig({cert, key})}https: 127.0.0.1:${port}`})
+    const monitor = `server info --monitor https://127.0.0.1:${port}`
+
+    return async (ca = rootCa!) => [
+      (await server.nats(`pub a b --tlsca ${ca}`)).code,
+      (await server.nats('pub a b', {env: {SSL_CERT_FILE: ca}})).code,
+      (await nats(`${monitor} --tlsca ${ca}`)).code,
+    ]
+  }
+
+  test('is trusted without its root, but its sibling is not', async () => {
+    const issuer = await certificateAuthority('Issuing', {parent: authority})
+    const sibling = await certificateAuthority('Issuing', {parent: authority})
+    const connectWith = await start(issuer, authority.ca)
+    expect(await connectWith()).toEqual([0, 0, 0])
+    expect(await connectWith(issuer.ca)).toEqual([0, 0, 0])
+    expect(await connectWith(sibling.ca)).toEqual([5, 5, 5])
+  })
+
+  test('is not trusted after it has expired', async () => {
+    const issuer = await certificateAuthority('Issuing', {parent: authority, days: -1})
+    expect(await (await start(issuer))(issuer.ca)).toEqual([5, 5, 5])
+  })
+})

@@ -46,6 +46,7 @@ const SECRET_FLAGS = new Set([
   'creds',
   'server',
   'socks-proxy',
+  'http-proxy',
 ])
 export const isSecretFlag = (name: string): boolean => SECRET_FLAGS.has(name) || isSecretName(name)
 

@@ -1,8 +1,9 @@
 import type {Server} from '../wire/server.ts'
 import {findSystemLogin} from './exec-login.ts'
-import {describeSource, type Setting, type Settings} from './settings.ts'
+import {describeSource, rankSources, type Setting, type Settings} from './settings.ts'
 
 const LABELS = {creds: 'credentials file', nsc: 'credentials of nsc', nkey: 'nkey', jwt: 'JWT'}
+const KEY_KINDS = ['creds', 'nsc', 'nkey', 'jwt'] as const
 
 export type Login = {
   user?: string
@@ -19,12 +20,13 @@ export type Login = {
 type UserAndPassword = {user: Setting; password: Setting}
 
 /**
- * Chooses the credentials for a server, like the Go client:
+ * Chooses the credentials for a server. Of two that exclude each other, a flag wins over a variable,
+ * and both over the context. If they come from the same place, it is as in the Go client:
  *
- * - user and password of a context > those in a URL > flags and variables (but a flag > the URL of
- *   a context);
- * - a token is sent in addition to user and password;
+ * - a login in the URL > a token, and user and password (but not those of a context);
  * - user and password > creds > nkey > JWT and seed.
+ *
+ * A token is sent in addition to user and password or a key, and so is a login in the URL.
  */
 export function chooseLogin(settings: Settings, server: Server): Login {
   // A server of `server exec` needs no login, and would refuse all but that of its system account.
@@ -36,9 +38,8 @@ export function chooseLogin(settings: Settings, server: Server): Login {
       : {sent: [], unused: []}
   }
 
-  const {user, password} = settings
-  const pair = user && password ? {user, password} : undefined
-  const login: Login = {sent: [], unused: []}
+  const {pair, key, unused} = chooseMethod(settings)
+  const login: Login = {key, sent: [], unused}
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
     addFromUrl(login, settings, server, pair)
@@ -46,8 +47,33 @@ export function chooseLogin(settings: Settings, server: Server): Login {
     addFromSettings(login, settings, server, pair)
   }
 
-  addKey(login, settings, pair)
+  if (key) login.sent.push(`${LABELS[key.kind]} (${describeSource(key.setting, key.kind)})`)
   return login
+}
+
+type Key = NonNullable<Login['key']>
+
+/** Chooses between user and password and the keys, which does not depend on the server. */
+export function chooseMethod(settings: Settings): {
+  pair?: UserAndPassword
+  key?: Key
+  unused: string[]
+} {
+  const {user, password, seed} = settings
+  const pair = user && password ? {user, password} : undefined
+  const rank = ({kind, setting}: Key) => rankSources(setting, kind === 'jwt' ? seed : undefined)
+  const describe = ({kind, setting}: Key) => describeSource(setting, kind)
+
+  const keys = KEY_KINDS.flatMap((kind) => (settings[kind] ? {kind, setting: settings[kind]} : []))
+  const [key, ...others] = keys.toSorted((a, b) => rank(a) - rank(b))
+  if (!key) return {pair, unused: []}
+
+  if (pair && rankSources(pair.user, pair.password) <= rank(key)) {
+    return {pair, unused: keys.map((one) => `${describe(one)}: user and password take precedence`)}
+  }
+
+  const losers = [...(pair ? [describeSource(pair.user, 'user')] : []), ...others.map(describe)]
+  return {key, unused: losers.map((loser) => `${loser}: ${describe(key)} takes precedence`)}
 }
 
 function addFromUrl(
@@ -96,7 +122,7 @@ function addFromSettings(
     login.sent.push(`token (${describeSource(token, 'token')}${why})`)
   }
 
-  const preferred = user ?? token
+  const preferred = pair?.user ?? token
   if (preferred && server.user !== undefined) {
     login.unused.push(`the user in the URL: ${describeSource(preferred, 'user')} takes precedence`)
   }
@@ -110,28 +136,9 @@ function addFromSettings(
   }
 }
 
-function addKey(login: Login, settings: Settings, pair?: UserAndPassword): void {
-  for (const kind of ['creds', 'nsc', 'nkey', 'jwt'] as const) {
-    const setting = settings[kind]
-    if (!setting) continue
-    if (pair) {
-      login.unused.push(`${describeSource(setting, kind)}: user and password take precedence`)
-    } else if (login.key) {
-      login.unused.push(
-        `${describeSource(setting, kind)}: ${describeSource(login.key.setting, login.key.kind)} takes precedence`,
-      )
-    } else {
-      login.key = {kind, setting}
-      login.sent.push(`${LABELS[kind]} (${describeSource(setting, kind)})`)
-    }
-  }
-}
-
 /** Whether other credentials are used instead of those in the URL. */
-function overridesUrl({server, user, token}: Settings, pair?: UserAndPassword): boolean {
-  if (pair && user?.source.from === 'context') return true
-  const explicit = pair ? user : token
-  return (
-    server.source.from === 'context' && explicit !== undefined && explicit.source.from !== 'context'
-  )
+function overridesUrl({server, token}: Settings, pair?: UserAndPassword): boolean {
+  const rank = rankSources(pair?.user, pair?.password, token)
+  const urlRank = rankSources(server)
+  return rank < urlRank || (rank === urlRank && pair?.user.source.from === 'context')
 }

@@ -1,37 +1,43 @@
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-
-/** The certificate authorities of the system, in the places where Go searches for them. */
-const SYSTEM_ROOTS = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/ca-bundle.pem',
-  '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
-  '/etc/ssl/cert.pem',
-]
+import type {SecureContextOptions} from 'node:tls'
+import {authorityFiles, hasCertificateStore} from '../os/platform.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
+type Trust = Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'>
+
+/** As in Go, each certificate of these files is trusted, also that of an intermediate authority. */
+export const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})
+
 /**
  * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
- * NODE_EXTRA_CA_CERTS.
- *
- * @returns undefined if there are none, to use those of the runtime
+ * NODE_EXTRA_CA_CERTS. Without any, those of the runtime apply.
  */
-export function readSystemAuthorities(): string[] | undefined {
+export function readSystemAuthorities(): Trust {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
-  const system = SSL_CERT_FILE || SYSTEM_ROOTS.find((path) => existsSync(path))
+  const system = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
   const files = [system, NODE_EXTRA_CA_CERTS].filter(
     (path): path is string => !!path && existsSync(path),
   )
   const authorities = files.map((path) => readFileSync(path, 'utf8'))
   if (SSL_CERT_DIR) authorities.push(...readFolders(SSL_CERT_DIR.split(delimiter), authorities))
 
-  if (authorities.length === 0) return undefined
-  if (system) return authorities
+  const stored = SSL_CERT_FILE && existsSync(SSL_CERT_FILE) ? [] : readCertificateStore()
+  if (authorities.length === 0 && stored.length === 0) return {}
+
   // A list replaces the authorities of the runtime, which are the only public ones on a system
-  // without such a file.
-  return [...process.getBuiltinModule('node:tls').rootCertificates, ...authorities]
+  // without such a file. Windows fetches most of its own when they are first needed.
+  if (!system) authorities.push(...process.getBuiltinModule('node:tls').rootCertificates)
+  // A store also has intermediate authorities that are only trusted through their roots.
+  return stored.length > 0 ? {ca: [...authorities, ...stored]} : trustFiles(authorities)
+}
+
+/** The certificate store of Windows or the keychain of macOS. Node reads them from 22.15 on. */
+function readCertificateStore(): string[] {
+  if (!hasCertificateStore()) return []
+  const tls: object = process.getBuiltinModule('node:tls')
+  return (tls as {getCACertificates?(type: string): string[]}).getCACertificates?.('system') ?? []
 }
 
 /**

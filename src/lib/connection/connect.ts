@@ -11,7 +11,8 @@ import {chooseLogin, type Login} from './auth.ts'
 import {type ConnectionFailure, connectionError, explainFailure, refusesLogin} from './failure.ts'
 import {isRefusal} from './flush.ts'
 import {withSecrets} from './location.ts'
-import {parseProxy, type Settings} from './settings.ts'
+import {parseProxy} from './proxy.ts'
+import type {Settings} from './settings.ts'
 import {loadTls} from './tls.ts'
 
 export type ConnectionEvents = {
@@ -44,7 +45,7 @@ export async function prepare(given: Settings): Promise<Prepared> {
     logins,
     authenticators,
     tls: await loadTls(settings),
-    proxy: parseProxy(settings['socks-proxy']),
+    proxy: parseProxy(settings),
     name: settings['connection-name'].value,
     timeout: settings.timeout.value,
     inboxPrefix: settings['inbox-prefix']?.value,

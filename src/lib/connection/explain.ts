@@ -36,6 +36,7 @@ const LABELS: Record<SettingName, string> = {
   tlsca: 'CA',
   tlsfirst: 'TLS First',
   'socks-proxy': 'SOCKS5 Proxy',
+  'http-proxy': 'HTTP Proxy',
   timeout: 'Timeout',
   'connection-name': 'Connection Name',
   'inbox-prefix': 'Inbox Prefix',
@@ -74,7 +75,7 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
   const {value} = setting
   if (name === 'password' || name === 'token') return MASK
   if (LOCATIONS.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
-  return name === 'socks-proxy' ? maskUrls(value) : value
+  return name.endsWith('-proxy') ? maskUrls(value) : value
 }
 
 /** The credentials for a server: sent ones, and those not sent. */
@@ -116,7 +117,7 @@ export function settingsSections(settings: Settings, logins: ShownLogin[]): Sect
 const STEP_LABELS: Record<ProbeStep['step'], string> = {
   resolve: 'Resolve',
   connect: 'Connect',
-  proxy: 'SOCKS5 Proxy',
+  proxy: 'Proxy',
   tls: 'TLS',
   websocket: 'Websocket',
   info: 'Server Info',

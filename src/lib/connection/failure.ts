@@ -2,9 +2,11 @@ import {CliError, ExitCode} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
 import {goDuration} from '../output/human.ts'
 import {ServerFault} from '../wire/fault.ts'
+import {ProxyRefusal} from '../wire/http-proxy.ts'
 import {type ConnectStage, formatUrl, isWebSocket, type Server} from '../wire/server.ts'
 import {NoTlsOffered} from '../wire/transport.ts'
 import type {Login} from './auth.ts'
+import {findProxy} from './proxy.ts'
 import {describeSource, type Settings} from './settings.ts'
 
 export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}
@@ -21,6 +23,8 @@ export type Attempt = {
 type Explanation = [problem: string, hint: string, exitCode?: number]
 
 const {Auth, Timeout, Unreachable} = ExitCode
+const FORBIDDEN = 403
+const PROXY_LOGIN_REQUIRED = 407
 const CHECK_LOG = 'check the log of the server'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
@@ -28,7 +32,17 @@ export function explainFailure(attempt: Attempt): ConnectionFailure {
   const {source} = attempt.settings.server
   const from = source.from === 'context' ? ` (context "${source.name}")` : ''
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
-  return {server: `${formatUrl(attempt.server)}${from}`, problem, hint, exitCode}
+  const server = `${formatUrl(attempt.server)}${from}`
+  return {server, problem, hint: hint + suggestProxy(attempt), exitCode}
+}
+
+/** Scripts have HTTPS_PROXY set for other programs, so it is not used. */
+function suggestProxy({stage, settings}: Attempt): string {
+  const name = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
+  const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
+  const isDefault = settings.server.source.from === 'default'
+  if (!name || !isUnreached || isDefault || findProxy(settings)) return ''
+  return `; ${name} is not used: to connect through it, pass --http-proxy "$${name}"`
 }
 
 function explain(attempt: Attempt): Explanation {
@@ -91,8 +105,9 @@ function explainTimeout({stage, server, settings}: Attempt): Explanation {
   const {value, source} = settings.timeout
   const limit = `within ${goDuration(value)} (${source.from === 'default' ? '--timeout' : source.name})`
   const tlsFirst = settings.tlsfirst.value ? '' : '; one that starts with TLS needs --tlsfirst'
+  const proxy = findProxy(settings)
   const problems: Record<ConnectStage, [string, string]> = {
-    proxy: ['the SOCKS5 proxy did not answer', 'check --socks-proxy'],
+    proxy: [`the ${proxy?.kind} proxy did not answer`, `check --${proxy?.flag}`],
     resolve: [`the name ${server.host} was not resolved`, 'check the DNS of this machine'],
     connect: ['no answer', 'check the address, and whether a firewall blocks it'],
     websocket: [
@@ -136,25 +151,29 @@ function explainRefusal({error, login: {sent, unused}}: Attempt): Explanation {
 
 function explainProxy({error, settings, server}: Attempt): Explanation {
   const {code, message} = rootCause(error)
-  const from = describeSource(settings['socks-proxy']!, 'socks-proxy')
-  if (/authentication/i.test(message)) {
+  const {flag, setting, kind, scheme} = findProxy(settings)!
+  const from = describeSource(setting, flag)
+  const status = error instanceof ProxyRefusal ? error.status : undefined
+  if (status === PROXY_LOGIN_REQUIRED || (!status && /authentication/i.test(message))) {
     return [
-      'the SOCKS5 proxy rejected the user',
-      `use socks5://USER:PASSWORD@HOST:PORT (${from})`,
+      `the ${kind} proxy rejected the user`,
+      `use ${scheme}://USER:PASSWORD@HOST:PORT (${from})`,
       Auth,
     ]
   }
 
-  const [, reason] = message.match(/rejected connection - (\w+)/) ?? []
+  const reason = status ? message : /rejected connection - (\w+)/.exec(message)?.[1]
   if (reason) {
     return [
-      `the SOCKS5 proxy cannot connect to ${server.host}: ${reason}`,
-      'check the name and port of the server as seen from the proxy',
+      `the ${kind} proxy cannot connect to ${server.host}: ${reason}`,
+      status === FORBIDDEN
+        ? `the proxy must allow CONNECT to port ${server.port}`
+        : 'check the name and port of the server as seen from the proxy',
     ]
   }
 
   return [
-    `cannot connect to the SOCKS5 proxy: ${code === 'ECONNREFUSED' ? 'connection refused' : message}`,
+    `cannot connect to the ${kind} proxy: ${code === 'ECONNREFUSED' ? 'connection refused' : message}`,
     `check the proxy (${from})`,
   ]
 }

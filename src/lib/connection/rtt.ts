@@ -5,6 +5,7 @@ import {largest, smallest} from '../base/integers.ts'
 import {formatUrl, type Server} from '../wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
 import {flushWithin} from './flush.ts'
+import {findProxy} from './proxy.ts'
 import type {Settings} from './settings.ts'
 
 /** Round trip times in nanoseconds; `rtt` is the mean. */
@@ -21,7 +22,7 @@ export type AddressResult = {time: string; address: string} & (
  * only the server itself.
  */
 export async function resolveAddresses(server: Server, settings: Settings): Promise<Server[]> {
-  if (isIP(server.host) || settings['socks-proxy']) return [server]
+  if (isIP(server.host) || findProxy(settings)) return [server]
   const found = await lookup(server.host, {all: true}).catch(() => [])
   return found.length > 0 ? found.map(({address}) => ({...server, address})) : [server]
 }

@@ -1,9 +1,8 @@
 import {UsageError} from '../base/errors.ts'
-import {maskUrls} from '../base/secrets.ts'
 import {quote} from '../base/text.ts'
 import {MAX_TIMER_MS} from '../base/timer.ts'
 import {parseDuration} from '../base/units.ts'
-import type {Server, SocksProxy} from '../wire/server.ts'
+import type {Server} from '../wire/server.ts'
 import {parseServers} from './servers.ts'
 
 /**
@@ -37,6 +36,7 @@ export const textSettings = {
   tlsca: {env: 'NATS_CA', key: 'ca'},
   timeout: {env: 'NATS_TIMEOUT'},
   'socks-proxy': {env: 'NATS_SOCKS_PROXY', key: 'socks_proxy'},
+  'http-proxy': {env: 'NATS_HTTP_PROXY', key: 'http_proxy'},
   'connection-name': {},
   'inbox-prefix': {key: 'inbox_prefix'},
   'js-domain': {key: 'jetstream_domain'},
@@ -124,6 +124,7 @@ export function resolveSettings(
   return {
     ...texts,
     ...login(texts, fromContext('user')),
+    ...chooseProxy(texts['socks-proxy'], texts['http-proxy']),
     context: context?.name,
     readOnly: findReadOnly(env, context),
     server: servers(texts.server),
@@ -144,6 +145,26 @@ export function resolveSettings(
 
 const given = (value: unknown, source: SettingSource): Setting | undefined =>
   typeof value === 'string' && value !== '' ? {value, source} : undefined
+
+const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
+
+/** The precedence of the strongest of these settings: the lower number wins. */
+export const rankSources = (...settings: ({source: SettingSource} | undefined)[]): number =>
+  Math.min(...settings.map((setting) => (setting ? RANKS[setting.source.from] : Infinity)))
+
+/** @throws UsageError if both come from the same place */
+function chooseProxy(
+  socks?: Setting,
+  http?: Setting,
+): Pick<Settings, 'socks-proxy' | 'http-proxy'> {
+  if (!socks || !http) return {}
+  if (rankSources(socks) < rankSources(http)) return {'http-proxy': undefined}
+  if (rankSources(http) < rankSources(socks)) return {'socks-proxy': undefined}
+  throw new UsageError(
+    `${describeSource(socks, 'socks-proxy')} and ${describeSource(http, 'http-proxy')} contradict each other`,
+    'use one proxy',
+  )
+}
 
 /** Adds the servers that nsc knows, if the context uses nsc and nothing names a server. */
 export async function withServersOfNsc(settings: Settings): Promise<Settings> {
@@ -224,32 +245,4 @@ export function describeSource({source}: {source: SettingSource}, setting: Setti
     key?: string
   }
   return `context "${name}" (${source.key ?? key})`
-}
-
-/** Parses `socks5://[USER:PASSWORD@]HOST[:PORT]`. */
-export function parseProxy(setting: Setting | undefined): SocksProxy | undefined {
-  if (!setting) return undefined
-
-  const url =
-    /^socks5h?:\/\//i.test(setting.value) && URL.canParse(setting.value)
-      ? new URL(setting.value)
-      : undefined
-
-  try {
-    if (url?.hostname) {
-      return {
-        host: url.hostname.replace(/^\[|\]$/g, ''),
-        port: url.port ? Number(url.port) : 1080,
-        ...(url.username && {
-          user: decodeURIComponent(url.username),
-          password: decodeURIComponent(url.password),
-        }),
-      }
-    }
-  } catch {}
-
-  throw new UsageError(
-    `${describeSource(setting, 'socks-proxy')}: ${quote(maskUrls(setting.value))} is not a SOCKS5 proxy`,
-    'use socks5://HOST:PORT or socks5://USER:PASSWORD@HOST:PORT',
-  )
 }

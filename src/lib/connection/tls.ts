@@ -1,7 +1,7 @@
 import type {SecureContextOptions} from 'node:tls'
 import {UsageError} from '../base/errors.ts'
 import type {Tls} from '../wire/server.ts'
-import {readSystemAuthorities} from './authorities.ts'
+import {readSystemAuthorities, trustFiles} from './authorities.ts'
 import {embedded, readLocation, shownLocation} from './location.ts'
 import {describeSource, type Setting, type Settings} from './settings.ts'
 
@@ -36,7 +36,7 @@ export async function loadTls(settings: Settings): Promise<Tls> {
     required,
     first: tlsfirst.value,
     options: () => {
-      options ??= {...given, ca: given.ca ?? readSystemAuthorities()}
+      options ??= {...given, ...(given.ca ? trustFiles([given.ca]) : readSystemAuthorities())}
       return options
     },
   }

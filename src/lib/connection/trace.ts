@@ -1,6 +1,7 @@
 import {MASK, maskSecrets} from '../base/secrets.ts'
 import type {Traffic} from '../wire/connection.ts'
-import {parseProxy, type Settings} from './settings.ts'
+import {parseProxy} from './proxy.ts'
+import type {Settings} from './settings.ts'
 
 const MAX_SHOWN_BYTES = 4096
 /**
@@ -70,7 +71,7 @@ export function masker(settings: Settings): (text: string) => string {
     settings.token?.value,
     settings.jwt?.value,
     settings.seed?.value,
-    parseProxy(settings['socks-proxy'])?.password,
+    parseProxy(settings)?.password,
     ...settings.server.value.flatMap(({user, password, path}) => [
       password ?? user,
       ...new URLSearchParams(path.split('?')[1]).values(),

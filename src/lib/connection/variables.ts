@@ -1,6 +1,6 @@
 import {goDuration} from '../output/human.ts'
 import {requestUrl, type Server} from '../wire/server.ts'
-import {chooseLogin} from './auth.ts'
+import {chooseLogin, chooseMethod} from './auth.ts'
 import {keepContext, type SavedContext} from './context/store.ts'
 import {withSecrets} from './location.ts'
 import {type Settings, textSettings} from './settings.ts'
@@ -45,8 +45,16 @@ export function connectionVariables(settings: Settings): Variables {
     if ('env' in setting) variables[setting.env] = value
   }
 
-  // A user without a password would be read as a token.
-  if (!settings.password) variables.NATS_USER = undefined
+  // As variables, the logins that lost would have the same precedence as the one that is used. A user
+  // without a password would be read as a token.
+  const {pair, key} = chooseMethod(settings)
+  if (!pair) variables.NATS_USER = undefined
+  if (!pair && settings.user) variables.NATS_PASSWORD = undefined
+  for (const kind of ['creds', 'nkey', 'jwt'] as const) {
+    if (kind !== key?.kind) variables[textSettings[kind].env] = undefined
+  }
+  if (settings.jwt && key?.kind !== 'jwt') variables.NATS_SEED = undefined
+
   variables.NATS_URL = settings.server.value
     .map((server) => urlWithLogin(settings, server))
     .join(',')

@@ -21,6 +21,7 @@ import type {SchemaFlags} from '../message/encoding.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 import {tryConnection} from './check.ts'
+import {removeOverruled} from './logins.ts'
 import {embedFiles} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
@@ -97,6 +98,7 @@ export abstract class ContextCommand extends NatsCommand {
     if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
     const copied = source === undefined ? undefined : readContext(source)
 
+    let removed: string[] = []
     const {context} = await updateContext(name, (existing) => {
       if (copied && existing) {
         throw new CliError(`context "${name}" already exists`, {
@@ -105,9 +107,15 @@ export abstract class ContextCommand extends NatsCommand {
         })
       }
 
-      const result = withGiven(copied ?? existing, given)
-      return flags.embed ? embedFiles(result) : result
+      const before = copied ?? existing
+      const fromFlags = givenSettings(flags, {})
+      const sources = [fromFlags, given].map(({settings}) => readLogin(settings, before))
+      const result = removeOverruled(withGiven(before, given), [...sources, before ?? {}])
+      removed = result.removed
+      return flags.embed ? embedFiles(result.context) : result.context
     })
+
+    for (const text of removed) this.warn(`WARNING: removed ${text}`)
 
     if (given.variables.length > 0) {
       this.warn(`WARNING: saved from the environment: ${given.variables.join(', ')}`)
@@ -167,14 +175,18 @@ export function givenSettings(flags: Record<string, unknown>, env: NodeJS.Proces
   return {settings, variables}
 }
 
-/** Adds settings to a context. As for other commands, a user without a password is a token. */
-export function withGiven(context: Context | undefined, {settings}: Given): Context {
-  const result = {...emptyContext, ...context, ...settings}
-  if (settings.user && !result.password) {
-    return {...result, user: context?.user ?? '', token: settings.user}
-  }
-  return result
+/** As for other commands, a user without a password is a token. */
+function readLogin(settings: Partial<Context>, context?: Context): Partial<Context> {
+  const {user, ...others} = settings
+  return user && !(settings.password ?? context?.password) ? {...others, token: user} : settings
 }
+
+/** Adds settings to a context. */
+export const withGiven = (context: Context | undefined, {settings}: Given): Context => ({
+  ...emptyContext,
+  ...context,
+  ...readLogin(settings, context),
+})
 
 /** Notes about variables that take precedence over the selected context. */
 export function overrides(env: NodeJS.ProcessEnv): string[] {

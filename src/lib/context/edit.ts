@@ -68,6 +68,7 @@ const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
   ],
   ['How to show message bodies: auto, json, msgpack, …, as for --decode', ['decode']],
   ['SOCKS5 proxy: socks5://HOST:PORT', ['socks_proxy']],
+  ['HTTP proxy: http://HOST:PORT', ['http_proxy']],
   ['User in the nsc program: OPERATOR/ACCOUNT/USER (older form of creds: nsc://…)', ['nsc']],
 ]
 

@@ -27,6 +27,7 @@ export function renderContext(
     ['Read-only', context.read_only ? 'true' : ''],
     ['Server URLs', maskUrls(context.url) || `${DEFAULT_SERVER} (default)`],
     ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],
+    ['HTTP Proxy', maskUrls(context.http_proxy)],
     ['Username', context.user],
     ['Password', secret(context.password)],
     ['Token', secret(context.token)],
@@ -89,7 +90,7 @@ export function maskedContext(
 function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (typeof value !== 'string' || value === '') return value
   if (key === 'token' || key === 'password') return MASK
-  if (key === 'url' || key === 'socks_proxy') return maskUrls(value)
+  if (key === 'url' || key.endsWith('_proxy')) return maskUrls(value)
   if (key === 'nsc') return shownLocation(value)
   if (!isReference(key)) return value
   return checkReference(key, value).state === 'embedded'

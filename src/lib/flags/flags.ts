@@ -230,6 +230,7 @@ export const globalFlags = {
     ...connection('Start TLS before the server sends INFO'),
   }),
   'socks-proxy': connectionText('URL', 'SOCKS5 proxy to connect through', 'NATS_SOCKS_PROXY'),
+  'http-proxy': connectionText('URL', 'HTTP proxy to connect through', 'NATS_HTTP_PROXY'),
   timeout: custom<string>()({
     helpValue: 'DURATION',
     ...fallback('5s'),

@@ -15,7 +15,13 @@ export type Server = {
   password?: string
 }
 
-export type SocksProxy = {host: string; port: number; user?: string; password?: string}
+export type ProxyServer = {
+  kind: 'SOCKS5' | 'HTTP'
+  host: string
+  port: number
+  user?: string
+  password?: string
+}
 
 export type ConnectStage = 'proxy' | 'resolve' | 'connect' | 'websocket' | 'info' | 'tls' | 'login'
 
@@ -40,7 +46,7 @@ export type Route = {
   /** The name that the server's certificate must have. */
   certified: string
   tls: Tls
-  proxy?: SocksProxy
+  proxy?: ProxyServer
   /** Milliseconds for each stage. */
   timeout: number
   /** Called after each successful stage. */

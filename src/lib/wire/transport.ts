@@ -4,13 +4,14 @@ import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
 import {checkInfo, ServerFault} from './fault.ts'
+import {openTunnel} from './http-proxy.ts'
 import {
   type ConnectStage,
   formatAddress,
   isWebSocket,
+  type ProxyServer,
   type Route,
   requestUrl,
-  type SocksProxy,
 } from './server.ts'
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
@@ -39,7 +40,7 @@ export type TransportOwner = {
 }
 
 /**
- * A connection to one server: TCP or a SOCKS5 proxy, optionally TLS, optionally a websocket. Unlike
+ * A connection to one server: TCP or a proxy, optionally TLS, optionally a websocket. Unlike
  * the transport of nats.js, it reports stages, supports proxies and certificates for IP addresses,
  * and does not print errors.
  */
@@ -202,12 +203,18 @@ export class Transport implements NatsTransport {
     })
   }
 
-  private async openProxy(proxy: SocksProxy): Promise<void> {
-    const {server, timeout, passed} = this.route
-    const {host, port, user, password} = proxy
+  private async openProxy(proxy: ProxyServer): Promise<void> {
+    const {server, passed} = this.route
     this.stage = 'proxy'
-    await this.open(host, port)
+    await this.open(proxy.host, proxy.port)
 
+    if (proxy.kind === 'HTTP') await openTunnel(this.socket!, proxy, server)
+    else await this.openSocks(proxy)
+    passed?.('proxy', {address: formatAddress(proxy)})
+  }
+
+  private async openSocks({host, port, user, password}: ProxyServer): Promise<void> {
+    const {server, timeout} = this.route
     const {default: socks} = await import('socks')
     await socks.SocksClient.createConnection({
       command: 'connect',
@@ -216,7 +223,6 @@ export class Transport implements NatsTransport {
       existing_socket: this.socket,
       timeout,
     })
-    passed?.('proxy', {address: formatAddress(proxy)})
   }
 
   private async encrypt(): Promise<void> {

@@ -1,6 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {chooseLogin} from '../../../src/lib/connection/auth.ts'
 import {resolveSettings} from '../../../src/lib/connection/settings.ts'
+import {connectionVariables} from '../../../src/lib/connection/variables.ts'
 
 function choose(
   flags: Record<string, string>,
@@ -17,7 +18,6 @@ function choose(
 
 const plain = {user: 'user', password: 'pass'}
 
-// The Go client has the same results.
 describe('credentials for a server', () => {
   test.each<[string, Record<string, string>, Record<string, string>, object]>([
     ['user and password', plain, {}, plain],
@@ -32,7 +32,7 @@ describe('credentials for a server', () => {
       plain,
     ],
     ['a URL before a token by flag', {server: 's3cret@h', token: 'bad'}, {}, {token: 's3cret'}],
-    ['the context before a URL by flag', {server: 'user:bad@h'}, plain, plain],
+    ['a URL by flag before the context', {server: 'a:b@h'}, plain, {user: 'a', password: 'b'}],
     [
       'the context with a password by flag before a URL',
       {server: 'a:b@h', password: 'new'},
@@ -52,8 +52,8 @@ describe('credentials for a server', () => {
       {...plain, token: 'app'},
     ],
     ['user and password before creds', {...plain, creds: 'c'}, {}, plain],
-    ['user and password of the context before creds by flag', {creds: 'c'}, plain, plain],
-    ['user and password of the context before an nkey by flag', {nkey: 'n'}, plain, plain],
+    ['creds by flag before user and password of the context', {creds: 'c'}, plain, {key: 'creds'}],
+    ['an nkey by flag before user and password of the context', {nkey: 'n'}, plain, {key: 'nkey'}],
     ['creds before an nkey', {creds: 'c', nkey: 'n'}, {}, {key: 'creds'}],
     ['an nkey before a JWT', {nkey: 'n', jwt: 'j', seed: 's'}, {}, {key: 'nkey'}],
     ['a JWT with its seed', {jwt: 'j', seed: 's'}, {}, {key: 'jwt'}],
@@ -77,6 +77,44 @@ describe('credentials for a server', () => {
   })
 })
 
+describe('logins that exclude each other', () => {
+  /** Each login as flags, as variables and in a context, and what it sends. */
+  const LOGINS = {
+    password: [plain, {NATS_USER: 'user', NATS_PASSWORD: 'pass'}, plain, plain],
+    creds: [{creds: 'c'}, {NATS_CREDS: 'c'}, {creds: 'c'}, {key: 'creds'}],
+    nkey: [{nkey: 'n'}, {NATS_NKEY: 'n'}, {nkey: 'n'}, {key: 'nkey'}],
+    jwt: [{jwt: 'j'}, {NATS_JWT: 'j'}, {user_jwt: 'j'}, {key: 'jwt'}],
+    token: [{token: 't'}, {NATS_TOKEN: 't'}, {token: 't'}, {token: 't'}],
+    url: [{server: 'a:b@h'}, {NATS_URL: 'a:b@h'}, {url: 'a:b@h'}, {user: 'a', password: 'b'}],
+  } as const
+  const PAIRS = [
+    ['password', 'creds'],
+    ['password', 'nkey'],
+    ['password', 'jwt'],
+    ['creds', 'nkey'],
+    ['creds', 'jwt'],
+    ['nkey', 'jwt'],
+    ['url', 'password'],
+    ['url', 'token'],
+  ] as const
+
+  test.each([...PAIRS, ...PAIRS.map(([a, b]) => [b, a] as const)])(
+    '%s wins over %s as a flag over a variable and a context, and as a variable over a context',
+    (winner, loser) => {
+      const [flags, env, , sends] = LOGINS[winner]
+      const [, otherEnv, otherSaved] = LOGINS[loser]
+      expect(choose(flags, {}, otherEnv).sends).toEqual(sends)
+      expect(choose(flags, otherSaved).sends).toEqual(sends)
+      expect(choose({}, otherSaved, env).sends).toEqual(sends)
+
+      // So it does in a program that the command runs.
+      const settings = resolveSettings(flags, otherEnv, {name: 'dev', context: otherSaved})
+      const exported = connectionVariables(settings) as Record<string, string>
+      expect(choose({}, otherSaved, exported).sends).toEqual(sends)
+    },
+  )
+})
+
 describe('the explanation', () => {
   test('names the source of sent credentials, without secrets', () => {
     const env = {NATS_USER: 'app', NATS_PASSWORD: 'p1'}
@@ -94,12 +132,15 @@ describe('the explanation', () => {
   test('explains why credentials are not sent', () => {
     expect(choose({password: 'p'}).unused).toEqual(['--password: no user is given'])
     expect(choose({}, {user: 'u'}).unused).toEqual(['context "dev" (user): no password is given'])
-    expect(choose({creds: 'c'}, plain).unused).toEqual([
-      '--creds: user and password take precedence',
+    expect(choose({nkey: 'n'}, plain).unused).toEqual([
+      'context "dev" (user): --nkey takes precedence',
+    ])
+    expect(choose({nkey: 'n', ...plain}).unused).toEqual([
+      '--nkey: user and password take precedence',
     ])
     expect(choose({creds: 'c', nkey: 'n'}).unused).toEqual(['--nkey: --creds takes precedence'])
     expect(choose({server: 'a:b@h', ...plain}).unused).toEqual(['--user: the URL takes precedence'])
-    expect(choose({server: 'a:b@h'}, plain).unused).toEqual([
+    expect(choose({}, {url: 'a:b@h', ...plain}).unused).toEqual([
       'the user in the URL: context "dev" (user) takes precedence',
     ])
   })

@@ -36,6 +36,7 @@ const places: {[flag in keyof typeof textSettings]: [written: string, used: unkn
   tlskey: words('key'),
   tlsca: words('ca'),
   'socks-proxy': words('proxy'),
+  'http-proxy': words('proxy'),
   'connection-name': words('name'),
   'inbox-prefix': words('inbox'),
   'js-domain': words('domain'),

@@ -37,6 +37,8 @@ export const emptyContext = {
   import_path: [] as string[],
   /** Whether commands that write or delete are refused. The Go client ignores this, too. */
   read_only: false,
+  /** The Go client ignores this, too. */
+  http_proxy: '',
 }
 
 /** The settings of a context. An object from a file may have unknown keys, which must be kept. */
@@ -51,12 +53,14 @@ export const contextKeys = Object.keys(emptyContext) as Array<keyof Context>
  * Writes a context like the Go client, which escapes &, <, > and ends the file without a newline.
  */
 export function contextToText(context: Context): string {
-  const {decode, schema, import_path, read_only, ...settings} = {...emptyContext, ...context}
+  const whole = {...emptyContext, ...context}
+  const {decode, schema, import_path, read_only, http_proxy, ...settings} = whole
   const own = {
     decode: decode || undefined,
     schema: schema.length > 0 ? schema : undefined,
     import_path: import_path.length > 0 ? import_path : undefined,
     read_only: read_only || undefined,
+    http_proxy: http_proxy || undefined,
   }
 
   const text = JSON.stringify({...settings, ...own}, undefined, 2)

@@ -1,9 +1,9 @@
 import {existsSync, lstatSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
-import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
+import {CliError, describeError, ExitCode, NotFoundError} from '../../base/errors.ts'
 import {quote, quoteForShell} from '../../base/text.ts'
 import {isMissing, makeFolder, readIfExists, replaceFile, withLock} from '../../os/files.ts'
-import {configFolder, homeFolder} from '../../os/platform.ts'
+import {configFolder, fileKey, homeFolder} from '../../os/platform.ts'
 import {type Context, checkName, contextFromText, contextToText, nameProblem} from './context.ts'
 import {isSelectedOutside, recordSelection} from './exec.ts'
 
@@ -139,6 +139,23 @@ export function keepContext(saved: SavedContext | undefined): {[name: string]: s
 export const contextExists = (name: string) =>
   lstatSync(contextPath(name), {throwIfNoEntry: false}) !== undefined
 
+/** The name of the context that has this file: macOS and Windows ignore the case of file names. */
+function findSpelling(name: string): string {
+  const names = contextNames()
+  if (names.includes(name) || nameProblem(name) || !contextExists(name)) return name
+  return names.find((other) => fileKey(other, 'darwin') === fileKey(name, 'darwin')) ?? name
+}
+
+/** @throws CliError (8) if the file of this name belongs to another context */
+function refuseOtherSpelling(name: string): void {
+  const other = findSpelling(name)
+  if (other === name) return
+  throw new CliError(`context "${name}" would have the same file as context "${other}"`, {
+    exitCode: ExitCode.Conflict,
+    hint: `write ${quoteForShell(other)} to change that one, or choose another name`,
+  })
+}
+
 export function notFound(name: string): NotFoundError {
   const known = contextNames()
   const shown =
@@ -178,6 +195,7 @@ export function readSelectedContext(): SavedContext | undefined {
 export async function updateContext(name: string, change: (saved: Context | undefined) => Context) {
   const path = contextPath(name)
   return changing(`save context "${name}"`, () => {
+    refuseOtherSpelling(name)
     const saved = readIfSaved(name)
     const context = change(saved)
     const text = contextToText(context)
@@ -190,19 +208,20 @@ export async function updateContext(name: string, change: (saved: Context | unde
 
 /** Removes a context, even an unreadable one, and its selection. */
 export async function removeContext(name: string): Promise<{unselected: boolean}> {
-  if (!contextExists(name)) throw notFound(name)
+  if (!contextExists(name) || findSpelling(name) !== name) throw notFound(name)
 
   const path = contextPath(name)
   return changing(`remove context "${name}"`, () => {
+    const unselected = findSpelling(selectedContext() ?? '') === name
     rmSync(path, {force: true})
-    const unselected = selectedContext() === name
     if (unselected) rmSync(selectedFile())
     return {unselected}
   })
 }
 
-export async function selectContext(name: string): Promise<Context> {
-  const context = readContext(name)
+export async function selectContext(given: string): Promise<Context> {
+  const context = readContext(given)
+  const name = findSpelling(given)
   recordSelection(name)
   if (selectedContext() === name) return context
 

@@ -1,0 +1,59 @@
+import type {Socket} from 'node:net'
+import {formatAddress, type ProxyServer} from './server.ts'
+
+const MAX_HEAD_BYTES = 64 * 1024
+const END_OF_HEAD = '\r\n\r\n'
+
+/** An HTTP proxy has answered CONNECT with another status than 2xx. */
+export class ProxyRefusal extends Error {
+  readonly status: number
+
+  constructor(status: number, reason: string) {
+    super(`${status} ${reason}`.trim())
+    this.status = status
+  }
+}
+
+/**
+ * Asks the HTTP proxy at the other end of a socket for a tunnel (RFC 9110, section 9.3.6).
+ *
+ * @throws ProxyRefusal; Error if it does not speak HTTP
+ */
+export async function openTunnel(
+  socket: Socket,
+  {user, password = ''}: ProxyServer,
+  target: {host: string; port: number},
+): Promise<void> {
+  const address = formatAddress(target)
+  const lines = [`CONNECT ${address} HTTP/1.1`, `Host: ${address}`]
+  if (user !== undefined) {
+    lines.push(
+      `Proxy-Authorization: Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
+    )
+  }
+  socket.write(lines.join('\r\n') + END_OF_HEAD)
+
+  const [, status, reason = ''] = /^HTTP\/1\.\d (\d{3}) ?(.*)/.exec(await readHead(socket)) ?? []
+  if (status === undefined) throw new Error('it does not speak HTTP')
+  if (!status.startsWith('2')) throw new ProxyRefusal(Number(status), reason)
+}
+
+/** Leaves what follows the head in the socket: a NATS server speaks first. */
+function readHead(socket: Socket): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let received = Buffer.alloc(0)
+    const closed = () => reject(new Error('it closed the connection'))
+    const read = () => {
+      received = Buffer.concat([received, socket.read() ?? Buffer.alloc(0)])
+      const end = received.indexOf(END_OF_HEAD)
+      const mayBeHttp = 'HTTP/'.startsWith(received.toString('latin1', 0, 5))
+      if (end < 0 && mayBeHttp && received.length < MAX_HEAD_BYTES) return
+
+      socket.off('readable', read).off('close', closed)
+      const rest = received.subarray(end + END_OF_HEAD.length)
+      if (rest.length > 0) socket.unshift(rest)
+      resolve(received.toString('latin1', 0, Math.max(0, end)))
+    }
+    socket.on('readable', read).once('close', closed)
+  })
+}
