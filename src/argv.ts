@@ -45,7 +45,7 @@ export type Request =
   /** `bench SUBJECT --pub 4`, the form of early Go clients; `argv` follows `bench`. */
   | {kind: 'old bench'; leading: string[]; argv: string[]}
   /** The first word is not a command. `unknown` is the error if it is not a plugin either. */
-  | {kind: 'plugin'; leading: string[]; argv: string[]; unknown: UsageError}
+  | {kind: 'plugin'; leading: string[]; argv: string[]; unknown?: UsageError}
 
 /** The ID of the page that `nats help flags` shows. */
 export const CONNECTION_FLAGS = 'flags'
@@ -114,6 +114,13 @@ export function interpret(argv: string[], index: Index): Request {
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
   return argv.length === leading.length ? {kind: 'help', id: ''} : {kind: 'incomplete', id}
+}
+
+/** A command line as one for a plugin: the global flags, and the words from its name on. */
+export function readAsPlugin(argv: string[], index: Index): {leading: string[]; argv: string[]} {
+  const root = {...index.root, children: {}, names: {}}
+  const {leading, help, rest} = readStart(argv, root, flagTable(index.globalFlags))
+  return {leading, argv: help ? [] : rest}
 }
 
 /** Recognizes `--version`, `help flags` and `help GUIDE`, which are not commands. */

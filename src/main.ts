@@ -1,5 +1,5 @@
 import {load, readBuildFile} from '#loader'
-import {type Index, interpret, isJson, UnknownCommand} from './argv.ts'
+import {type Index, interpret, isJson, type Request, readAsPlugin, UnknownCommand} from './argv.ts'
 import {chooseExitCode, type Ending} from './lib/base/compat.ts'
 import {describeError, ExitCode} from './lib/base/errors.ts'
 import type {RunningProgram, Session} from './lib/command.ts'
@@ -55,7 +55,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
     if (shell) return await runLine(['completion', shell])
 
     index ??= JSON.parse(readBuildFile('index.json')) as Index
-    const request = interpret(argv, index)
+    const request = await findRequest(argv, index)
     if ('id' in request) await warnOfHiddenPlugin(request.id, index)
 
     switch (request.kind) {
@@ -115,6 +115,26 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
     }
   } catch (error) {
     return reportError(error)
+  }
+}
+
+/** A plugin with the name of a newer topic still gets the lines that are no command of that. */
+async function findRequest(argv: string[], index: Index): Promise<Request> {
+  const findPlugin = async (): Promise<Request | undefined> => {
+    const line = readAsPlugin(argv, index)
+    const [name = ''] = line.argv
+    const isHidden =
+      mayHidePlugin(name) && ((await load('plugins')) as Plugins).isHidden(name, index.root)
+    return isHidden ? {kind: 'plugin', ...line} : undefined
+  }
+
+  try {
+    const request = interpret(argv, index)
+    return (request.kind === 'incomplete' && (await findPlugin())) || request
+  } catch (error) {
+    const request = await findPlugin()
+    if (!request) throw error
+    return request
   }
 }
 

@@ -29,7 +29,7 @@ const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   'dead-letters': ['stream'],
   diagnosis: ['account', 'kv', 'object'],
   events: ['subscribe'],
-  'local-server': ['apply'],
+  'local-server': ['apply', 'auth'],
   apply: ['consumer', 'kv', 'object'],
   shell: ['plugins'],
   subscribe: ['stream'],

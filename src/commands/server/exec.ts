@@ -1,6 +1,7 @@
 import {randomUUID} from 'node:crypto'
 import {PassedOnExit, UsageError} from '../../lib/base/errors.ts'
 import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/flags/flags.ts'
+import {AnyLogin} from '../../lib/local-server/any-login.ts'
 import {withExecEnvironment} from '../../lib/local-server/environment.ts'
 import {
   describeProcess,
@@ -40,7 +41,7 @@ export default class ServerExec extends LaunchCommand {
     port: port({summary: 'Port for clients (default: a free one)'}),
     ...serverFlags,
     'no-system-account': Flags.boolean({
-      summary: 'Add no system account user, so that the server accepts any login',
+      summary: 'Add no system account user; server 2.9 then accepts any login, too',
     }),
   }
   static override contradictions = [{'no-restart': ['restart-delay'] as const}]
@@ -54,9 +55,11 @@ export default class ServerExec extends LaunchCommand {
     const onLog = showLog(this.warn, () => flags.trace)
     const hasSystemUser = flags.config === undefined && !flags['no-system-account']
     const systemPassword = hasSystemUser ? randomUUID() : undefined
+    const anyLogin = hasSystemUser ? await AnyLogin.createFor(binary) : undefined
+    const calloutIssuer = anyLogin?.publicKey
     let done = false
     const warn = (text: string) => done || this.warn(text)
-    const options = {onLog, systemPassword, restartsByDefault: true, warn}
+    const options = {onLog, systemPassword, calloutIssuer, restartsByDefault: true, warn}
     const servers = await launch(binary, {...flags, port: flags.port ?? 0}, options)
     for (const {ended} of servers.supervisors) ended.then(warn)
 
@@ -66,6 +69,7 @@ export default class ServerExec extends LaunchCommand {
     }
 
     try {
+      await Promise.all(servers.servers.map(({url}) => anyLogin?.serve(url, systemPassword!)))
       if (files) {
         const target = this.targetOf(servers)
         await files.apply(target, () => {})
@@ -78,6 +82,7 @@ export default class ServerExec extends LaunchCommand {
     } finally {
       done = true
       await files?.stop()
+      await anyLogin?.close()
       await servers.stop()
     }
   }

@@ -12,6 +12,7 @@ import type {Supervisor} from './supervise.ts'
 
 const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as const
 const TLS = ['tlscert', 'tlskey', 'tlsca'] as const
+const PROXIES = ['socks-proxy', 'http-proxy'] as const
 
 type Started = {
   /** Separated by commas. */
@@ -28,7 +29,7 @@ export function isolateEnvironment({url, isConfigured}: Started): NodeJS.Process
   const unused = [
     ...(isConfigured ? [] : LOGIN),
     ...(url.startsWith('tls:') ? [] : TLS),
-    'socks-proxy' as const,
+    ...PROXIES,
   ]
   const variables = [
     ...unused.map((name) => textSettings[name].env),

@@ -4,7 +4,7 @@ import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {UsageError} from '../base/errors.ts'
 import {compareVersions, parseVersion} from '../base/versions.ts'
-import {ownCache, programFile} from '../os/platform.ts'
+import {ownCache, programFile, unixPaths} from '../os/platform.ts'
 
 type Environment = Record<string, string | undefined>
 
@@ -30,8 +30,7 @@ export async function findServer(
 
   const folders = [
     ...(env.PATH ?? '').split(delimiter).filter(Boolean),
-    '/usr/sbin',
-    '/usr/local/sbin',
+    ...unixPaths(['/usr/sbin', '/usr/local/sbin']),
   ]
   return folders.map((folder) => join(folder, BINARY)).find(isProgram) ?? findCached(undefined, env)
 }

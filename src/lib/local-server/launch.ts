@@ -16,7 +16,10 @@ const RESTART_DELAY_MS = 2000
 
 type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
 
-type LaunchOptions = Pick<ServerOptions, 'signal' | 'onLog' | 'systemPassword'> & {
+type LaunchOptions = Pick<
+  ServerOptions,
+  'signal' | 'onLog' | 'systemPassword' | 'calloutIssuer'
+> & {
   /** Whether crashed servers are restarted without --restart-delay. */
   restartsByDefault: boolean
   /** Reports that a server has ended or was restarted. */

@@ -22,6 +22,8 @@ export type ServerOptions = {
    * need no login.
    */
   systemPassword?: string
+  /** With that: the public key of an auth callout for the clients that send a login. */
+  calloutIssuer?: string
   jetstream?: boolean
   /** Folder for JetStream data (default: a temporary folder, removed with the server). */
   storeDir?: string
@@ -75,12 +77,7 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
   options.signal?.throwIfAborted()
   const folder = await mkdtemp(join(tmpdir(), 'nats-server-'))
   if (options.systemPassword !== undefined) {
-    const users = [{user: 'sys', password: options.systemPassword}]
-    await writeFile(
-      systemConfig(folder),
-      `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`,
-      {mode: 0o600},
-    )
+    await writeFile(systemConfig(folder), renderSystemConfig(options), {mode: 0o600})
   }
 
   try {
@@ -89,6 +86,17 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
     await removeFolder(folder)
     throw error
   }
+}
+
+function renderSystemConfig({systemPassword, calloutIssuer}: ServerOptions): string {
+  const users = [{user: 'sys', password: systemPassword}]
+  const accounts = `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`
+  if (calloutIssuer === undefined) return accounts
+
+  const anonymous = 'no-login'
+  const callout = {issuer: calloutIssuer, account: '$SYS', auth_users: ['sys', anonymous]}
+  const authorization = {users: [{user: anonymous}], auth_callout: callout}
+  return `${accounts}authorization ${JSON.stringify(authorization)}\nno_auth_user: "${anonymous}"\n`
 }
 
 const removeFolder = (folder: string) => rm(folder, {recursive: true, force: true, maxRetries: 3})

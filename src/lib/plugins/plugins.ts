@@ -5,6 +5,9 @@ export {listPlugins}
 
 type Commands = Parameters<typeof allPlugins>[0]
 
+export const isHidden = (name: string, commands: Commands): boolean =>
+  allPlugins(commands).some((one) => one.name === name && one.hidden)
+
 /** Returns a warning if a command hides a plugin of the same name. */
 export function hiddenPluginWarning(name: string, commands: Commands): string | undefined {
   const plugin = allPlugins(commands).find((one) => one.name === name && one.hidden)
@@ -24,7 +27,7 @@ export async function runPlugin(
   leading: string[],
   commands: Commands,
 ): Promise<Ending | undefined> {
-  const plugin = listPlugins(commands).find((one) => one.name === name)
+  const plugin = allPlugins(commands).find((one) => one.name === name)
   if (!plugin) return undefined
   const {PluginCommand} = await import('./command.ts')
   return PluginCommand.execute(plugin.name, [...leading, '--', plugin.command, ...words])

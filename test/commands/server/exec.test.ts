@@ -99,10 +99,7 @@ test('the server stops when the program is killed', async () => {
 
 test('reports a server that ends before the command', async () => {
   const script = `
-    for process in /proc/[0-9]*/stat; do
-      read -r pid name state parent rest < $process || continue
-      [ "$name $parent" != "(nats-server) $PPID" ] || kill -KILL $pid
-    done 2>/dev/null
+    kill -KILL $NATS_SERVER_PIDS
     read line; exit 4
   `
 
@@ -213,6 +210,23 @@ describe('inside', () => {
       ADD,
     ]
     expect((await runInside([...lines, 'nats server ping'])).code).toBe(0)
+  })
+
+  test.each([
+    ['2.10', []],
+    ['newest', ['--cluster', '3']],
+  ] as const)('other clients connect with any login on server %s %j', async (version, flags) => {
+    const other = 'NATS_SERVER_EXEC= nats --no-context'
+    const lines = [
+      ADD,
+      `${other} --user app --password any stream ls --names`,
+      `${other} --token any stream ls --names`,
+      'nats server ping',
+    ]
+    const binary = ['--binary', (await installedServer(version))!]
+    const {stdout, code} = await runInside(lines, [...binary, ...flags])
+    expect(stdout.match(/^\w+$/gm)?.filter((name) => ADD.includes(` ${name} `))).toHaveLength(2)
+    expect(code).toBe(0)
   })
 
   test('with --no-system-account, the server accepts any login', async () => {

@@ -37,7 +37,7 @@ export function findFault(words: string[]): string | undefined {
     return (error as Error).message
   }
 
-  if (request.kind === 'plugin') return request.unknown.message
+  if (request.kind === 'plugin') return request.unknown?.message
   if (request.kind !== 'run') return undefined
 
   const {id, argv} = request
