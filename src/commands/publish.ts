@@ -49,6 +49,7 @@ Without --jetstream nothing confirms that a stream has stored the messages: if a
     const {args, flags} = await this.parse(Publish)
     const storing = checkPublish(args, flags)
     const composer = new Composer({
+      warn: this.warn,
       ...args,
       header: flags.header,
       forceStdin: flags['force-stdin'],

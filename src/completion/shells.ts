@@ -38,10 +38,18 @@ _nats() {
   while IFS= read -r line; do
     if [[ $mode ]]; then COMPREPLY+=("$line"); else mode=$line; fi
   done < <("$program" __complete bash "$COMP_WORDBREAKS" "\${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
+  # bash 3.2 of macOS has no compopt.
   case $mode in
-    files) compopt -o default ;;
-    folders) compopt -o dirnames ;;
+    files) compopt -o default 2>/dev/null || _nats_paths -f "$2" ;;
+    folders) compopt -o dirnames 2>/dev/null || _nats_paths -d "$2" ;;
   esac
+}
+_nats_paths() {
+  local path
+  while IFS= read -r path; do
+    [[ -d $path ]] && path+=/
+    COMPREPLY+=("$(printf %q "$path")")
+  done < <(compgen "$1" -- "$2")
 }
 complete -F _nats nats nats.js
 `

@@ -21,6 +21,7 @@ import {styled, useColorScheme} from './output/sanitize.ts'
 import {
   checkOutput,
   continueWithoutOutput,
+  finishOutput,
   flush,
   OutputClosed,
   watchOutput,
@@ -117,7 +118,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const closed = watchOutput()
     try {
       checkCompatVariable()
-      this.printResult(await Promise.race([this.run(), forced, this.disconnected, closed]))
+      const running = this.run().finally(finishOutput)
+      this.printResult(await Promise.race([running, forced, this.disconnected, closed]))
       checkOutput()
       return {exitCode: ExitCode.Done, signalCode: this.interruption.exitCode}
     } catch (error) {

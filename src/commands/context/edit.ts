@@ -11,7 +11,7 @@ export default class ContextEdit extends ContextCommand {
   static override aliases = ['vi']
   static override examples = [
     '<%= config.bin %> <%= command.id %> prod',
-    `EDITOR="sed -i 's/^url:.*/url: nats:\\/\\/b.example.net/'" <%= config.bin %> <%= command.id %> prod`,
+    `EDITOR="sed -i.old 's/^url:.*/url: nats:\\/\\/b.example.net/'" <%= config.bin %> <%= command.id %> prod`,
   ]
   static override args = {
     name: Args.string({description: 'Context to edit (default: choose from a list)'}),

@@ -1,3 +1,4 @@
+import {followsGoClient} from '../base/compat.ts'
 import {CliError} from '../base/errors.ts'
 import {parseJson, toJson} from '../base/json.ts'
 import {number} from '../output/human.ts'
@@ -37,9 +38,12 @@ export type OutgoingOptions = {
   /** Records need a time. */
   timed?: boolean
   encoder?: BodyEncoder
+  warn?: (text: string) => void
   /** Loads a check that throws if `decoded` of a record is not the value of its body. */
   openDecodedCheck?: () => Promise<DecodedCheck>
 }
+
+const CR = 0x0d
 
 type DecodedCheck = (message: Message, decoded: unknown) => void
 
@@ -89,13 +93,34 @@ export class Composer {
     if (!this.fromStdin) {
       yield [undefined]
     } else if (this.options.framing === 'newline') {
-      yield* readLines(openInput(), limit)
+      yield* this.lines(openInput(), limit)
     }
     // JSON needs up to six characters for a byte.
     else if (this.options.framing === 'ndjson') {
       yield* this.records(openInput(), 6 * limit + 64 * 1024)
     } else {
       yield [await readBody(openInput(), limit)]
+    }
+  }
+
+  /** The Go client removes the CR of CRLF. Here a body keeps its bytes, unless that is asked for. */
+  private async *lines(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Buffer[]> {
+    const hasCr = (line: Buffer) => line[line.length - 1] === CR
+    let hasWarned = false
+
+    for await (const lines of readLines(input, limit)) {
+      if (followsGoClient()) {
+        yield lines.map((line) => (hasCr(line) ? line.subarray(0, -1) : line))
+        continue
+      }
+
+      if (!hasWarned && lines.some(hasCr)) {
+        hasWarned = true
+        this.options.warn?.(
+          'WARNING: lines end with CRLF, and the bodies keep the CR; set NATS_COMPAT=go to remove it',
+        )
+      }
+      yield lines
     }
   }
 

@@ -8,7 +8,7 @@ import {parseTime} from '../base/units.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import {statIfExists} from '../os/files.ts'
 import {partialPath} from '../os/partial-file.ts'
-import {nameFault, renameFile} from '../os/platform.ts'
+import {findNullDevice, nameFault, renameFile} from '../os/platform.ts'
 import {bytes} from '../output/human.ts'
 import {OutputClosed, writeFully} from '../output/stdout.ts'
 import {findObject, getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
@@ -59,6 +59,9 @@ export function findTarget(name: string, output: string | undefined): DownloadTa
   }
 
   if (base.includes('\0')) throw new UsageError(`--output: no file can be called ${quote(base)}`)
+  const device = findNullDevice(base)
+  if (device) return {path: device, stats: undefined}
+
   const path = resolve(base)
   const stats = statIfExists(path)
   if (stats?.isDirectory()) {
@@ -87,7 +90,7 @@ export async function getFile(
 ): Promise<StoredMeta> {
   const {path, stats} = target
   const {ignoreDigest} = options
-  const isReplaceable = !stats || stats.isFile()
+  const isReplaceable = stats ? stats.isFile() : path !== findNullDevice('NUL')
   let stored = found
 
   for (let attempt = 1; ; attempt++) {

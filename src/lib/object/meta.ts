@@ -9,7 +9,7 @@ import type {Announcement} from '../jetstream/loss/announcement.ts'
 import {purgeStream} from '../jetstream/loss/requests.ts'
 import {getMessage} from '../jetstream/read/get.ts'
 import {streamSubjects} from '../jetstream/streams.ts'
-import {withSlashes} from '../os/platform.ts'
+import {withoutDrive, withSlashes} from '../os/platform.ts'
 import {counted, number} from '../output/human.ts'
 
 /** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
@@ -297,7 +297,7 @@ const MAX_NAME_LENGTH = 2800
 
 /** The object name for a file: its normalized path. */
 export const nameOfFile = (path: string): string =>
-  posix.normalize(withSlashes(path)).replace(/(?<=.)\/$/, '')
+  posix.normalize(withoutDrive(withSlashes(path))).replace(/(?<=.)\/$/, '')
 
 /** @throws UsageError for a name that is empty or too long for a subject */
 export function checkObjectName(name: string): string {

@@ -18,7 +18,7 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {renameFile, retryWhileLocked} from './platform.ts'
+import {findNullDevice, renameFile, retryWhileLocked} from './platform.ts'
 
 export {decodeText}
 
@@ -81,7 +81,7 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
 export function streamAt(path: string): string | number | undefined {
   const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
   if (descriptor !== undefined) return Number(descriptor)
-  return statIfExists(path)?.isFile() === false ? path : undefined
+  return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
 
 const STANDARD: {[path: string]: number} = {'/dev/stdout': 1, '/dev/stderr': 2}

@@ -133,3 +133,52 @@ export function shellCommand(
  */
 export const archiver = (env: Environment = process.env, platform = SYSTEM): string =>
   platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\tar.exe` : 'tar'
+
+/** Folders of Unix. On Windows they would be on the current drive, where any user can create them. */
+export const unixPaths = (paths: string[], platform = SYSTEM): string[] =>
+  platform === 'win32' ? [] : paths
+
+/** The files with the certificate authorities of the system, in the order in which Go searches. */
+export const authorityFiles = (platform = SYSTEM): string[] =>
+  unixPaths(
+    [
+      '/etc/ssl/certs/ca-certificates.crt',
+      '/etc/pki/tls/certs/ca-bundle.crt',
+      '/etc/ssl/ca-bundle.pem',
+      '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
+      '/etc/ssl/cert.pem',
+    ],
+    platform,
+  )
+
+export const hasCertificateStore = (platform = SYSTEM): boolean =>
+  platform === 'win32' || platform === 'darwin'
+
+/** The editor for a user who has named none. */
+export const defaultEditor = (platform = SYSTEM): string =>
+  platform === 'win32' ? 'notepad' : 'vi'
+
+/** The device that discards what is written, if a path names it. Node would create a file `NUL`. */
+export const findNullDevice = (path: string, platform = SYSTEM): string | undefined =>
+  platform === 'win32' && /^nul:?$/i.test(path) ? '\\\\.\\NUL' : undefined
+
+/** A path with slashes, without the drive or share of Windows. */
+export const withoutDrive = (path: string, platform = SYSTEM): string =>
+  platform === 'win32' ? path.replace(/^([a-z]:|\/\/[^/]+\/[^/]+)\/*/i, '') : path
+
+/** Whether a backslash escapes the next character in `nats shell`. On Windows it is part of paths. */
+export const escapes = (next: string, platform = SYSTEM): boolean =>
+  platform !== 'win32' || next === '"' || next === "'"
+
+/**
+ * Returns a test for the names that match `*` and `?`, which shells of Windows do not expand.
+ * Undefined without them, and on other systems.
+ */
+export function compileWildcards(name: string, platform = SYSTEM): RegExp | undefined {
+  if (platform !== 'win32' || !/[*?]/.test(name)) return undefined
+  const source = name
+    .replace(/[\\^$.+()[\]{}|]/g, '\\$&')
+    .replaceAll('?', '.')
+    .replaceAll('*', '.*')
+  return new RegExp(`^${source}$`, 'i')
+}

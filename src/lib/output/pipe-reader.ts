@@ -1,6 +1,5 @@
-import {constants, fstatSync, openSync} from 'node:fs'
-import {Socket} from 'node:net'
 import {delay} from '../base/timer.ts'
+import {classifyOutput, reopenPipe} from './pipes.ts'
 import {OutputClosed} from './stdout.ts'
 
 /** Notices immediately when the reader of a pipe exits, not only with the next write. */
@@ -18,13 +17,18 @@ export class PipeReader {
       exited = () => reject(new OutputClosed())
     })
     this.gone.catch(() => {})
-    const stats = fstatSync(fd)
-    this.isPipe = stats.isFIFO() || stats.isSocket()
-    if (stats.isFIFO()) this.stop = watch(fd, exited)
+    const kind = classifyOutput(fd)
+    this.isPipe = kind !== undefined
+    if (kind === 'pipe') this.stop = watch(fd, exited)
   }
 
   get isWatched(): boolean {
     return this.stop !== undefined
+  }
+
+  /** Whether only a write shows that the reader has exited. */
+  get needsProbe(): boolean {
+    return this.isPipe && !this.isWatched
   }
 
   /**
@@ -47,8 +51,9 @@ export class PipeReader {
  * @returns a function that stops watching
  */
 function watch(output: number, exited: () => void): (() => void) | undefined {
+  const fd = reopenPipe(output)
+  if (fd === undefined) return undefined
   try {
-    const fd = openSync(`/proc/self/fd/${output}`, constants.O_WRONLY | constants.O_NONBLOCK)
     return EXECUTABLE === 'bun' ? watchWithBun(fd, exited) : watchWithNode(fd, exited)
   } catch {
     return undefined
@@ -66,6 +71,7 @@ function watchWithNode(fd: number, exited: () => void): (() => void) | undefined
   const handle = new TCP(types.SOCKET)
   if (handle.open(fd) !== 0) return undefined
 
+  const {Socket} = process.getBuiltinModule('node:net')
   const socket = new Socket({handle, readable: true, writable: false} as object)
   socket.on('error', exited).resume().unref()
   return () => socket.destroy()

@@ -5,7 +5,7 @@ import {dirname, join} from 'node:path'
 import crossSpawn from 'cross-spawn'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, describeError, UsageError} from '../base/errors.ts'
-import {isWindows, shellCommand} from '../os/platform.ts'
+import {defaultEditor, isWindows, shellCommand} from '../os/platform.ts'
 import {askYes} from './ask.ts'
 import {writeError} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
@@ -22,7 +22,7 @@ export async function editText<T, R>(
   read: (text: string) => T,
   work: (value: T) => Promise<R>,
 ): Promise<R> {
-  const fallback = isInputTerminal() && !isWindows ? 'vi' : undefined
+  const fallback = isInputTerminal() ? defaultEditor() : undefined
   const editor = process.env.VISUAL || process.env.EDITOR || fallback
   const example = 'name yours in EDITOR, for example: EDITOR=vi (on Windows: set EDITOR=notepad)'
   if (!editor) throw new UsageError('no editor is set', example)
@@ -99,7 +99,8 @@ const NOT_FOUND = 127
  * Runs a command in our terminal.
  *
  * @param onSignals receives the function that forwards a signal to the command
- * @param stdin `ignore` if the command must not read ours
+ * @param options.stdin `ignore` if the command must not read ours
+ * @param options.shell whether the command is a line for the shell of the system
  * @returns its exit code; 128 plus the number of the signal that ended it
  * @throws CliError with the exit code 127 or 126 if it cannot be run
  */
@@ -107,10 +108,10 @@ export async function runCommand(
   argv: string[],
   env: Record<string, string | undefined>,
   onSignals: (pass: (signal: NodeJS.Signals) => void) => void,
-  stdin: 'inherit' | 'ignore' = 'inherit',
+  {stdin = 'inherit', shell}: {stdin?: 'inherit' | 'ignore'; shell?: boolean} = {},
 ): Promise<number> {
   const [command = '', ...args] = argv
-  const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env})
+  const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env, shell})
 
   // The terminal sends ^C to the command too, and many commands stop immediately after a second
   // one. This applies to all signals on Windows.

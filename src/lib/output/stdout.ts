@@ -26,8 +26,20 @@ let ignored: {error?: unknown; closed?: () => void} | undefined
 export function watchOutput(): Promise<never> {
   const watched = failure()
   ignored = undefined
+  unfinished = []
   fail = watched.fail
   return watched.failed
+}
+
+let unfinished: (() => Promise<void>)[] = []
+
+/** Registers output that is written in the background, and would be lost if the program ended. */
+export function beforeEnd(wait: () => Promise<void>): void {
+  unfinished.push(wait)
+}
+
+export async function finishOutput(): Promise<void> {
+  for (const wait of unfinished.splice(0)) await wait()
 }
 
 /**

@@ -1,6 +1,6 @@
-import {constants, fstatSync, openSync} from 'node:fs'
-import {Socket} from 'node:net'
-import {isWindows} from '../os/platform.ts'
+import type {Writable} from 'node:stream'
+import {classifyOutput, openPipe} from './pipes.ts'
+import {ReaderProbe} from './reader-probe.ts'
 import {sanitize} from './sanitize.ts'
 import {isClosed, OutputClosed, writeFully} from './stdout.ts'
 import {isOutputTerminal} from './terminal.ts'
@@ -23,7 +23,8 @@ export class OutputStream {
    * is discarded.
    */
   readonly failed: Promise<never>
-  private readonly pipe: Socket | undefined
+  private readonly pipe: Writable | undefined
+  private probe: ReaderProbe | undefined
   private readonly fd: number
   private readonly terminal: boolean
   private fail!: (error: Error) => void
@@ -46,7 +47,7 @@ export class OutputStream {
     })
     this.failed.catch(() => {})
 
-    const kind = kindOfOutput(fd)
+    const kind = classifyOutput(fd)
     this.pipe = kind && openPipe(kind, fd)
     const caughtUp = () => {
       this.waiting?.resolve()
@@ -102,6 +103,12 @@ export class OutputStream {
     this.used += this.block.write(text, this.used)
   }
 
+  /** From now on, `taken` also waits until the reader of a pipe has had time to exit. */
+  probeReader(): void {
+    const {pipe} = this
+    if (pipe) this.probe ??= new ReaderProbe((bytes) => this.broken || pipe.write(bytes))
+  }
+
   /** Writes the pending output soon. */
   commit(): void {
     if (this.scheduled || this.used === 0) return
@@ -128,13 +135,13 @@ export class OutputStream {
    */
   taken(): Promise<void> | undefined {
     this.flush()
-    const {pipe} = this
+    const {pipe, probe} = this
     if (this.broken) return this.failed
     if (!pipe) return undefined
-    return Promise.race([
-      new Promise<void>((resolve) => pipe.write('', (error) => error || resolve())),
-      this.failed,
-    ])
+
+    const written = () =>
+      new Promise<void>((resolve) => pipe.write('', (error) => error || resolve()))
+    return Promise.race([probe ? probe.probed().then(written) : written(), this.failed])
   }
 
   /** Waits for all output. Nothing is closed, because other processes may share the socket. */
@@ -160,8 +167,9 @@ export class OutputStream {
     if (this.broken) return
 
     this.position += bytes.length
-    if (this.pipe) {
-      this.pipe.write(bytes)
+    const writer = this.probe ?? this.pipe
+    if (writer) {
+      writer.write(bytes)
       return
     }
 
@@ -171,65 +179,4 @@ export class OutputStream {
       this.fail(error as Error)
     }
   }
-}
-
-/** Returns undefined for files and terminals, because writing to them blocks. */
-function kindOfOutput(fd: number): 'pipe' | 'socket' | undefined {
-  // On Windows, pipes block too, and some outputs have no status.
-  if (isWindows) return undefined
-  const kind = fstatSync(fd)
-  if (kind.isFIFO()) return 'pipe'
-  return kind.isSocket() ? 'socket' : undefined
-}
-
-/** Commands of fcntl on Linux. */
-const F_GETFL = 3
-const F_SETFL = 4
-
-/**
- * Sets whether writing to an output blocks. Node does this when it opens an output and when it
- * exits. Bun does not, so that other programs that share the output would fail.
- */
-function setBlocking(fd: number, isBlocking: boolean): void {
-  const {dlopen} = process.getBuiltinModule('bun:ffi' as 'module') as unknown as Ffi
-  for (const library of [
-    'libc.so.6',
-    `libc.musl-${process.arch === 'x64' ? 'x86_64' : 'aarch64'}.so.1`,
-  ]) {
-    try {
-      const {fcntl} = dlopen(library, {
-        fcntl: {args: ['i32', 'i32', 'i32'], returns: 'i32'},
-      }).symbols
-      const flags = fcntl(fd, F_GETFL, 0) & ~constants.O_NONBLOCK
-      fcntl(fd, F_SETFL, isBlocking ? flags : flags | constants.O_NONBLOCK)
-      return
-    } catch {}
-  }
-}
-
-type Ffi = {
-  dlopen(
-    library: string,
-    symbols: object,
-  ): {symbols: {fcntl(fd: number, command: number, value: number): number}}
-}
-
-/**
- * Opens the output as a non-blocking socket. With /proc, a pipe is opened again, so that it does
- * not become non-blocking for other processes.
- */
-function openPipe(kind: 'pipe' | 'socket', given: number): Socket {
-  let fd = given
-  try {
-    if (kind === 'pipe') {
-      fd = openSync(`/proc/self/fd/${given}`, constants.O_WRONLY | constants.O_NONBLOCK)
-    }
-  } catch {}
-
-  if (EXECUTABLE === 'bun' && fd === given) {
-    setBlocking(fd, false)
-    process.on('exit', () => setBlocking(fd, true))
-  }
-
-  return new Socket({fd, readable: false, writable: true})
 }

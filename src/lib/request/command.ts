@@ -80,6 +80,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   ): Promise<Requests> {
     const {header, templates, translate, count = 1, raw} = flags
     const composer = new Composer({
+      warn: this.warn,
       subject,
       body,
       header,

@@ -236,7 +236,7 @@ export function withoutSecrets(
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */
 const maskValue = (flag: string, value: string): string =>
-  flag === 'server' || flag === 'socks-proxy' ? maskUrls(value) : maskSecrets(value)
+  flag === 'server' || flag.endsWith('-proxy') ? maskUrls(value) : maskSecrets(value)
 
 function find(action: string, written: string): FlagShape & {name: string} {
   const flag = FLAGS.get(written)

@@ -7,12 +7,14 @@ import {quote, quoteForShell} from '../base/text.ts'
 import type {GlobalFlags, RunningProgram, Session} from '../command.ts'
 import {ConnectionPool} from '../connection/pool.ts'
 import {globalFlags} from '../flags/flags.ts'
+import {isWindows} from '../os/platform.ts'
 import {SIGNALS, toExitCode} from '../os/signals.ts'
 import {runCommand, signalJob} from '../output/programs.ts'
 import {clearScreen} from '../output/sanitize.ts'
 import {flush, printError, write} from '../output/stdout.ts'
 import {listPlugins, locate} from '../plugins/find.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
+import {CmdScript} from './cmd.ts'
 import {isolate} from './isolation.ts'
 import {readHistory} from './saved-lines.ts'
 import {ShellSettings, withoutSecrets} from './settings.ts'
@@ -145,7 +147,8 @@ export class Shell implements Session {
     const {program} = this.options
     // This holds if the line is refused as a whole.
     this.hasFailedSwitch = hasSwitch(text, program)
-    const line = parseLine(text, this.isCommand)
+    const cmd = isWindows ? new CmdScript(this.programWithFlags) : undefined
+    const line = parseLine(text, this.isCommand, cmd)
     refuseAmbiguous(text, program)
     if (line.kind === 'steps') {
       return this.runSteps(
@@ -161,7 +164,7 @@ export class Shell implements Session {
       )
     }
 
-    const code = await this.runScript(line.script)
+    const code = await this.runScript(line.script, cmd)
     this.hasFailedSwitch &&= code !== 0
     return code
   }
@@ -288,27 +291,33 @@ export class Shell implements Session {
   }
 
   /** Runs a script in the user's shell, in which `nats` is this program with the same settings. */
-  private runScript(script: string): Promise<number> {
+  private runScript(script: string, cmd?: CmdScript): Promise<number> {
+    const {env} = this.settings.forPrograms()
+    if (cmd) return this.runProgram([cmd.finish(script)], {...env, ...cmd.env}, {shell: true})
+
     const {SHELL = ''} = process.env
     const shell = /(^|\/)(ba|da|k|z)?sh$/.test(SHELL) ? SHELL : '/bin/sh'
-    const {words, env} = this.settings.forPrograms()
-    const program = [...this.options.program.command, ...words].map(quoteForShell).join(' ')
+    const program = this.programWithFlags.map(quoteForShell).join(' ')
     const start = `nats() { ${program} "$@"; }\neval "unset ${LINE}\n$${LINE}"`
-    return this.runProgram([shell, '-c', start], {...env, [LINE]: script}, signalJob)
+    return this.runProgram([shell, '-c', start], {...env, [LINE]: script}, {signalAll: signalJob})
+  }
+
+  private get programWithFlags(): string[] {
+    return [...this.options.program.command, ...this.settings.forPrograms().words]
   }
 
   /**
-   * @param signalAll forwards a signal to all programs that the command has started; returns false
+   * @param options.signalAll forwards a signal to all programs that the command has started; returns false
    *   if that is not possible
    */
   private async runProgram(
     argv: string[],
     env: {[name: string]: string | undefined},
-    signalAll: (signal: NodeJS.Signals) => boolean = () => false,
+    {signalAll, shell}: {signalAll?: (signal: NodeJS.Signals) => boolean; shell?: boolean} = {},
   ): Promise<number> {
     const listen = (pass: typeof this.pass) => {
       this.pass = (signal) => {
-        if (signal === 'SIGINT' || !signalAll(signal)) pass(signal)
+        if (signal === 'SIGINT' || !signalAll?.(signal)) pass(signal)
       }
     }
 
@@ -317,7 +326,7 @@ export class Shell implements Session {
     process.once('exit', end)
     try {
       const stdin = this.options.input ? 'ignore' : 'inherit'
-      return await runCommand(argv, {...process.env, ...env}, listen, stdin)
+      return await runCommand(argv, {...process.env, ...env}, listen, {stdin, shell})
     } finally {
       process.off('exit', end)
       this.pass = () => {}

@@ -1,5 +1,6 @@
 // Splits a line into commands and their words, which keep their quotes.
 import {UsageError} from '../base/errors.ts'
+import {escapes, SYSTEM} from '../os/platform.ts'
 
 export type Separator = ';' | '&&' | '||'
 
@@ -43,10 +44,12 @@ const WILDCARD = /(?<=\.)>(?=[\s;&|]|$)/y
  *
  * @throws Unfinished, UsageError
  */
-export const split = (text: string): Part[] => new Splitter(text).split()
+export const split = (text: string, platform = SYSTEM): Part[] =>
+  new Splitter(text, platform).split()
 
 class Splitter {
   private readonly text: string
+  private readonly platform: NodeJS.Platform
   private at = 0
   private readonly parts: Part[] = []
   private part: Part = {after: ';', from: 0, to: 0, words: []}
@@ -55,8 +58,9 @@ class Splitter {
   /** The last pipe, `&&` or `||`, if no command follows yet. */
   private pending = ''
 
-  constructor(text: string) {
+  constructor(text: string, platform: NodeJS.Platform) {
     this.text = text
+    this.platform = platform
   }
 
   split(): Part[] {
@@ -182,7 +186,8 @@ class Splitter {
     for (;;) {
       if (this.take(PLAIN) || this.take(WILDCARD)) continue
       if (!/['"\\]/.test(this.peek())) return this.text.slice(from, this.at)
-      this.at = quoteEnd(this.text, this.at)
+      const isText = this.peek() === '\\' && !escapes(this.text.charAt(this.at + 1), this.platform)
+      this.at = isText ? this.at + 1 : quoteEnd(this.text, this.at, this.platform)
     }
   }
 
@@ -200,7 +205,7 @@ class Splitter {
 }
 
 /** The position after a quoted text or an escaped character. */
-function quoteEnd(text: string, from: number): number {
+function quoteEnd(text: string, from: number, platform: NodeJS.Platform): number {
   const quote = text.charAt(from)
   if (quote === '\\') {
     if (from + 1 < text.length) return from + 2
@@ -211,7 +216,7 @@ function quoteEnd(text: string, from: number): number {
     if (quote === "'") at = text.indexOf(quote, at)
     if (at < 0) break
     if (text[at] === quote) return at + 1
-    if (text[at] === '\\') at++
+    if (text[at] === '\\' && escapes(text.charAt(at + 1), platform)) at++
   }
 
   // The error does not quote the text, which may be a secret.

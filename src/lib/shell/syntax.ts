@@ -1,4 +1,6 @@
 import {UsageError} from '../base/errors.ts'
+import {SYSTEM} from '../os/platform.ts'
+import type {CmdScript} from './cmd.ts'
 import {type Separator, split, Unfinished} from './split.ts'
 import {getWordText, toShell, unquote} from './words.ts'
 
@@ -19,19 +21,30 @@ export type ShellLine =
  * same as without a pipe.
  *
  * @param isCommand whether a word is a command of this program
+ * @param cmd builds the script for Windows
  * @throws Unfinished if the line continues in the next one, UsageError if it cannot be run
  */
-export function parseLine(line: string, isCommand: (name: string) => boolean): ShellLine {
+export function parseLine(
+  line: string,
+  isCommand: (name: string) => boolean,
+  cmd?: CmdScript,
+): ShellLine {
+  const platform = cmd ? 'win32' : SYSTEM
+  const read = (word: string) => unquote(word, platform)
   const text = line.trimStart()
   if (text.startsWith('!')) return {kind: 'script', script: text.slice(1), names: []}
 
-  const parts = split(text)
+  const parts = split(text, platform)
   if (parts.every(({operator}) => operator === undefined)) {
     const steps = parts.map(({after, words}) => ({
       after,
-      words: words.map((word) => getWordText(unquote(word))),
+      words: words.map((word) => getWordText(read(word))),
     }))
     return {kind: 'steps', steps}
+  }
+
+  if (cmd && parts.slice(1).some(({after}) => after === ';')) {
+    throw new UsageError('on Windows, a line with a pipe cannot have ;', 'use &&, or another line')
   }
 
   const names: string[] = []
@@ -46,7 +59,9 @@ export function parseLine(line: string, isCommand: (name: string) => boolean): S
     const own = name === 'nats' ? words.slice(1) : words
     names.push(own[0] ?? '')
     const before = text.slice(copied, from)
-    const command = ['nats', ...own.map((word) => toShell(unquote(word)))].join(' ')
+    const command =
+      cmd?.addCommand(own.map(read).map(getWordText)) ??
+      ['nats', ...own.map(read).map(toShell)].join(' ')
     script += `${before}${/\S$/.test(before) ? ' ' : ''}${command} `
     copied = operator ?? to
   }

@@ -1,6 +1,7 @@
 // Removes the quotes of a word, and replaces its variables.
 import {UsageError} from '../base/errors.ts'
 import {quoteForShell} from '../base/text.ts'
+import {escapes, SYSTEM} from '../os/platform.ts'
 
 /** A part of a word: text, or a variable that is not replaced yet. */
 type Piece = string | {variable: string}
@@ -25,7 +26,7 @@ const VARIABLE = /\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/y
  *
  * @throws UsageError for what only a shell can replace, such as `$(date)`
  */
-export function unquote(written: string): Word {
+export function unquote(written: string, platform = SYSTEM): Word {
   const word: Word = []
   let text = ''
   const add = (piece: Piece) => {
@@ -55,7 +56,11 @@ export function unquote(written: string): Word {
       const end = written.indexOf("'", at + 1)
       add(written.slice(at + 1, end))
       at = end
-    } else if (character === '\\' && (!isQuoted || /["\\$`\n]/.test(next))) {
+    } else if (
+      character === '\\' &&
+      escapes(next, platform) &&
+      (!isQuoted || /["\\$`\n]/.test(next))
+    ) {
       if (next !== '\n') add(next)
       at++
     } else if (at === home) {

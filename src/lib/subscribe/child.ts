@@ -1,19 +1,24 @@
 import type {ChildProcess} from 'node:child_process'
+import type {Readable} from 'node:stream'
 import spawn from 'cross-spawn'
-import {after} from '../base/timer.ts'
+import {after, within} from '../base/timer.ts'
 import type {Variables} from '../connection/variables.ts'
 import {isWindows} from '../os/platform.ts'
+import type {OutputStream} from '../output/stream.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 
 /** Time between SIGTERM and SIGKILL. An interrupted command ends within a second. */
 const KILL_MS = 500
 
+/** Time to copy the rest of the output of a program that has exited. */
+const COPY_MS = 1000
+
 type ChildOptions = {
   env: Variables
   /** Ends the program. */
   stop: AbortSignal
-  /** The file descriptor for its stdout. */
-  stdout: 1 | 2
+  /** The file descriptor for its stdout, or the output to which it is copied. */
+  stdout: 1 | 2 | OutputStream
   /** Without it, stdin is empty. */
   input?: Uint8Array
   shell?: boolean
@@ -37,11 +42,12 @@ export function runChild(
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, {
       env: {...process.env, ...env},
-      stdio: [input ? 'pipe' : 'ignore', stdout, 2],
+      stdio: [input ? 'pipe' : 'ignore', typeof stdout === 'number' ? stdout : 'pipe', 2],
       detached,
       shell,
     })
 
+    const copied = typeof stdout === 'number' ? Promise.resolve() : copy(child.stdout!, stdout)
     const kill = () => sendSignal(child, 'SIGKILL', detached)
     let cancelKill = () => {}
     const terminate = () => {
@@ -62,12 +68,25 @@ export function runChild(
     })
     child.on('exit', (code, signal) => {
       release()
-      resolve({code, signal})
+      // A process that it has left in the background keeps its output open.
+      void within(COPY_MS, copied).then(() => resolve({code, signal}))
     })
 
     // The program may exit without reading its input.
     child.stdin?.on('error', () => {}).end(input)
   })
+}
+
+/** If the output is closed, so is the source: the program then fails as it would without a copy. */
+async function copy(source: Readable, output: OutputStream): Promise<void> {
+  try {
+    for await (const chunk of source) {
+      output.write(chunk)
+      await output.taken()
+    }
+  } catch {
+    // The caller sees this in the output.
+  }
 }
 
 const START_ERRORS: {[code: string]: string} = {

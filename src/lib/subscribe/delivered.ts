@@ -102,6 +102,7 @@ class Printer implements Receiver {
     this.acknowledger =
       acknowledge &&
       new Acknowledger(connection, {kind: acknowledge, counted: !isPush(info.config)})
+    this.acknowledger?.prepare(output)
     this.origin = {stream: info.stream_name, consumer: info.name}
     this.output = output
     this.options = options

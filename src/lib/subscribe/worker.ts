@@ -15,6 +15,7 @@ import {describeFailure, fitVariable, toVariables} from '../message/program.ts'
 import {headerLines} from '../message/record.ts'
 import {counted, goDuration, number} from '../output/human.ts'
 import {PipeReader} from '../output/pipe-reader.ts'
+import {OutputStream} from '../output/stream.ts'
 import type {Delivered} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'
@@ -44,7 +45,9 @@ export class Worker implements MessageSink {
   /** The message of the running program, and those that a push consumer has sent ahead. */
   private readonly jobs: Job[] = []
   /** The readers of stdout and stderr, which the program shares. */
-  private readonly readers = [new PipeReader(1), new PipeReader(2)]
+  private readonly readers = [new PipeReader(1), new PipeReader(2)] as const
+  /** Where the system does not report the exit of a reader, a write of our own has to show it. */
+  private readonly copy = this.readers[0].needsProbe ? new OutputStream() : undefined
   private total = 0
   private failures = 0
   /** Stays rejected after an error, so that no further program starts. */
@@ -136,7 +139,8 @@ export class Worker implements MessageSink {
       NATS_REQUEST_SEQUENCE: String(sequence),
       NATS_REQUEST_DELIVERIES: String(deliveries),
     }
-    const options = {env: variables, input: message.data, stdout: 1, stop: this.signal} as const
+    const stdout = this.copy ?? 1
+    const options = {env: variables, input: message.data, stdout, stop: this.signal} as const
     const {code, signal} = await runChild(argv, options).catch((error: Error) => {
       throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
     })
@@ -145,7 +149,7 @@ export class Worker implements MessageSink {
     this.signal.throwIfAborted()
 
     // Each further message would fail in the same way, and use up its deliveries.
-    if (code !== 0 && (await this.hasLostReader({code, signal}))) {
+    if (await this.hasLostReader({code, signal})) {
       throw new CliError(`--command: the reader of the output of ${program} has exited`, {hint})
     }
 
@@ -162,15 +166,17 @@ export class Worker implements MessageSink {
 
   /** Programs report a closed pipe in many ways: Python with exit code 120, Node with 1. */
   private async hasLostReader({code, signal}: ChildExit): Promise<boolean> {
-    const pipes = this.readers.filter(({isPipe}) => isPipe)
     const isSigpipe = signal === 'SIGPIPE' || code === SIGPIPE_CODE
-    if (isSigpipe && pipes.some(({isWatched}) => !isWatched)) return true
+    if (isSigpipe && this.readers[1].needsProbe) return true
 
-    const watched = pipes.filter(({isWatched}) => isWatched)
-    return Promise.all(watched.map((reader) => reader.stays(READER_MS))).then(
-      () => false,
-      () => true,
-    )
+    const watched = this.readers.filter(({isWatched}) => isWatched && code !== 0)
+    try {
+      await this.copy?.taken()
+      await Promise.all(watched.map((reader) => reader.stays(READER_MS)))
+      return false
+    } catch {
+      return true
+    }
   }
 
   private describeNak({deliveries = 1}: Job): string {

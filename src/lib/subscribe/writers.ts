@@ -258,6 +258,7 @@ export class AcknowledgingWriter extends Writer {
     this.writer = writer
     this.output = output
     this.acknowledger = acknowledger
+    acknowledger.prepare(output)
   }
 
   write(received: Received): void {

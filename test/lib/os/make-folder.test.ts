@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {makeFolder} from '../../../src/lib/os/files.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {testOnLinux} from '../../support/linux.ts'
 
 describe('makeFolder', () => {
   test('creates missing folders, and returns the topmost one', () => {
@@ -27,10 +28,7 @@ describe('makeFolder', () => {
     expect(() => makeFolder(join(folder, 'link', 'x'))).toThrow()
   })
 
-  test.runIf(process.platform === 'linux')(
-    'fails where no folder can be created, instead of trying forever',
-    () => {
-      expect(() => makeFolder('/proc/nats-test/x')).toThrow('ENOENT')
-    },
-  )
+  testOnLinux('/proc', 'fails where no folder can be created, instead of trying forever', () => {
+    expect(() => makeFolder('/proc/nats-test/x')).toThrow('ENOENT')
+  })
 })

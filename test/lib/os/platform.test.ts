@@ -4,8 +4,12 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {
   archiver,
+  authorityFiles,
   background,
+  compileWildcards,
+  defaultEditor,
   fileKey,
+  findNullDevice,
   homeFolder,
   nameFault,
   ownCache,
@@ -13,6 +17,7 @@ import {
   renameFile,
   retryWhileLocked,
   shellCommand,
+  withoutDrive,
   withSlashes,
 } from '../../../src/lib/os/platform.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
@@ -134,4 +139,21 @@ test('programs are named, found and started as each system requires', () => {
     [],
     {shell: true},
   ])
+})
+
+test('Windows never reads paths of Unix, which any user could create', () => {
+  expect(authorityFiles('win32')).toEqual([])
+  expect(authorityFiles('darwin')).toContain('/etc/ssl/cert.pem')
+})
+
+test('only Windows has drives, NUL, and wildcards that the program expands', () => {
+  const ask = (system: NodeJS.Platform) => [
+    withoutDrive('W:/dir/a', system),
+    withoutDrive('//host/share/a', system),
+    findNullDevice('nul', system),
+    compileWildcards('a?.*', system)?.test('A1.yaml'),
+    defaultEditor(system),
+  ]
+  expect(ask('win32')).toEqual(['dir/a', 'a', '\\\\.\\NUL', true, 'notepad'])
+  expect(ask('linux')).toEqual(['W:/dir/a', '//host/share/a', undefined, undefined, 'vi'])
 })

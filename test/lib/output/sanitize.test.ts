@@ -1,6 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {clearLine, gate, join, sanitize, styled} from '../../../src/lib/output/sanitize.ts'
 import {nats} from '../../support/run/cli.ts'
+import {quote, wrapInTerminal} from '../../support/run/terminal.ts'
 
 describe("other people's text", () => {
   test.each([
@@ -58,7 +59,7 @@ describe('colours', () => {
     env: Env,
   ): Promise<boolean> {
     const quiet = `${command} ${stream === 'stdout' ? '2' : '1'}> /dev/null`
-    const script = terminal ? `script -qefc '${quiet}' /dev/null` : quiet
+    const script = terminal ? wrapInTerminal(quiet, {}).flat().map(quote).join(' ') : quiet
     const {stdout, stderr} = await nats.shell(script, {env: {TERM: 'xterm', ...env}})
     const text = stdout + stderr
     expect(text).toMatch(/Usage|error:/)

@@ -1,8 +1,10 @@
-import {expect, test} from 'vitest'
+import {expect} from 'vitest'
+import {testOnLinux} from '../../support/linux.ts'
 import {nats} from '../../support/run/cli.ts'
 import {NOWHERE} from '../../support/servers/nowhere.ts'
 
-test.runIf(process.platform === 'linux')(
+testOnLinux(
+  '/dev/full',
   'a full or closed stderr changes neither result nor exit code',
   async () => {
     for (const stderr of ['/dev/full', '&-']) {

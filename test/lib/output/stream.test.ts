@@ -1,5 +1,6 @@
 import {connect} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
+import {testOnLinux} from '../../support/linux.ts'
 import {nats} from '../../support/run/cli.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -34,13 +35,10 @@ describe('other programs can still write to a shared stdout after', () => {
   })
 })
 
-test.runIf(process.platform === 'linux')(
-  'a full disk is an error, even for little output',
-  async () => {
-    const {stderr, code} = await nats.shell('nats stream cat S --raw > /dev/full', {
-      env: {NATS_URL: url},
-    })
-    expect(stderr).toContain('ENOSPC')
-    expect(code).toBe(1)
-  },
-)
+testOnLinux('/dev/full', 'a full disk is an error, even for little output', async () => {
+  const {stderr, code} = await nats.shell('nats stream cat S --raw > /dev/full', {
+    env: {NATS_URL: url},
+  })
+  expect(stderr).toContain('ENOSPC')
+  expect(code).toBe(1)
+})

@@ -1,17 +1,25 @@
 import {readdirSync, realpathSync} from 'node:fs'
-import {join} from 'node:path'
+import {basename, dirname, join} from 'node:path'
 import {UsageError} from '../../base/errors.ts'
 import {inputName} from '../../message/stdin.ts'
 import {statIfExists} from '../../os/files.ts'
+import {compileWildcards} from '../../os/platform.ts'
 
 const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
 
 /**
- * The files of a folder and its subfolders, or the path itself.
+ * The files of a folder and its subfolders, those that match wildcards on Windows, or the path itself.
  *
  * @throws UsageError for a folder without files
  */
 export function listFiles(path: string): string[] {
+  const pattern = compileWildcards(basename(path))
+  const folder = dirname(path)
+  if (pattern && isFolder(folder)) {
+    const matches = readdirSync(folder).filter((name) => pattern.test(name) && name[0] !== '.')
+    if (matches.length > 0) return matches.sort().flatMap((name) => listFiles(join(folder, name)))
+  }
+
   if (path === '-' || !isFolder(path)) return [path]
   const files = filesIn(path, [])
   if (files.length === 0) {

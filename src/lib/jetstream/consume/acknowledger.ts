@@ -4,6 +4,8 @@ import {within} from '../../base/timer.ts'
 import {watchLife} from '../../connection/watch.ts'
 import {counted} from '../../output/human.ts'
 import {PipeReader} from '../../output/pipe-reader.ts'
+import {EXIT_MS} from '../../output/reader-probe.ts'
+import type {OutputStream} from '../../output/stream.ts'
 import {noteAnswer, sendOperations} from '../../wire/connection.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
@@ -18,9 +20,7 @@ const LATE_MS = 1000
 const RETRY_MS = 250
 /** The default capacity of a pipe on Linux. */
 const PIPE_BYTES = 64 * 1024
-/** Time for a reader such as `head -1` to exit after it has read what it needs, in milliseconds. */
-const EXIT_MS = 50
-/** The same while the consumer has more messages, which may wait for these acknowledgements. */
+/** Replaces EXIT_MS while the consumer has more messages, which may wait for these acknowledgements. */
 const SHORT_EXIT_MS = 5
 
 /**
@@ -113,6 +113,11 @@ export class Acknowledger {
       renewed: () => this.resend(),
       refused: (error) => error.subject.startsWith(ACK_PREFIX) && fail(error),
     })
+  }
+
+  /** To be called before anything is written to the output. */
+  prepare(output: OutputStream): void {
+    if (!this.counted && this.reader.needsProbe) output.probeReader()
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
