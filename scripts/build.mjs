@@ -27,6 +27,7 @@
 // Everything is CommonJS because V8's code cache (src/loader.ts) works on scripts. esbuild splits
 // chunks only for ES modules, so each file is converted to CommonJS afterwards.
 import {createHash} from 'node:crypto'
+import {existsSync} from 'node:fs'
 import {mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile} from 'node:fs/promises'
 import {basename, dirname, join, relative} from 'node:path'
 import {build, transform} from 'esbuild'
@@ -131,8 +132,8 @@ async function put(name, text) {
 async function install({id, main, packages}) {
   await mkdir(dist, {recursive: true})
   await rename(staging, join(dist, id)).catch((error) => {
-    // The same build may exist already.
-    if (!['ENOTEMPTY', 'EEXIST'].includes(error.code)) throw error
+    // The same build may exist already. Each system has its own error code for that.
+    if (!existsSync(join(dist, id, 'index.json'))) throw error
   })
   await put('THIRD-PARTY.txt', renderLicences(packages))
   await put('bundled.json', JSON.stringify(packages, ['name', 'version', 'license']))

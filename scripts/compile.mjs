@@ -3,7 +3,7 @@ import {mkdtempSync, readdirSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {fetchBun} from './bun.mjs'
-import {PROGRAM} from './system.mjs'
+import {PROGRAM, SYSTEM} from './system.mjs'
 
 const root = join(import.meta.dirname, '..')
 const run = (command, ...args) =>
@@ -30,6 +30,9 @@ export function canStartServer() {
  * server, and the second has them in one place. This saves a tenth of the start.
  */
 export function compileOptimized(output) {
+  // Bun records the order only on Linux.
+  if (SYSTEM !== 'linux') return compile(output)
+
   const folder = mkdtempSync(join(tmpdir(), 'nats-records-'))
   const recorder = join(folder, PROGRAM)
   const records = join(folder, 'records')

@@ -19,7 +19,7 @@ const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
  */
 const UNUSED = `
   archive bun-jsc bundler cli color cookie cron csrf dialogs fs-router glob html-rewriter http2 http3 image inspector intl-segmenter
-  json5 jsonc jsonl markdown node-vm password plugin process-report profiler redis s3 secrets semver shell source-maps sql
+  json5 jsonc jsonl markdown native-code node-vm password plugin process-report profiler redis s3 secrets semver shell source-maps sql
   sqlite temporal terminal test toml udp url-pattern webassembly webview xml yaml`
 
 const {success, logs} = await Bun.build({

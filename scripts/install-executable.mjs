@@ -6,7 +6,7 @@ import {join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
 import {describePath, findDefaultFolder, placeExecutable, prepareFolder} from './install-folder.mjs'
 import {runScript} from './run-script.mjs'
-import {PROGRAM} from './system.mjs'
+import {PROGRAM, SYSTEM} from './system.mjs'
 
 const USAGE = `Usage: npm run install:executable [-- --dir FOLDER]
 
@@ -35,7 +35,7 @@ async function buildExecutable(output) {
   console.error('Compiling the executable. This takes a few minutes.')
   execFileSync(process.execPath, [join(root, 'scripts', 'build.mjs')], {stdio: 'inherit'})
 
-  if (canStartServer()) {
+  if (SYSTEM !== 'linux' || canStartServer()) {
     compileOptimized(output)
   } else {
     console.error(

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, join, resolve} from 'node:path'
-import {PROGRAM} from './system.mjs'
+import {PROGRAM, SYSTEM} from './system.mjs'
 
 /**
  * The Go client has the same name and prints its version in the same way, but has no such variable.
@@ -121,7 +121,11 @@ export function placeExecutable(file, folder, version) {
 export function describePath(folder) {
   const folders = listPath()
   if (!folders.includes(folder)) {
-    return `The folder is not in your PATH. Add it: export PATH="${folder}:$PATH"`
+    const command =
+      SYSTEM === 'windows'
+        ? `[Environment]::SetEnvironmentVariable('Path', '${folder};' + [Environment]::GetEnvironmentVariable('Path', 'User'), 'User')`
+        : `export PATH="${folder}:$PATH"`
+    return `The folder is not in your PATH. Add it: ${command}`
   }
 
   const earlier = folders.slice(0, folders.indexOf(folder)).map((other) => join(other, PROGRAM))

@@ -6,6 +6,7 @@ import {readFileSync} from 'node:fs'
 import {copyFile, cp, mkdir, readdir, readFile, rename, rm, writeFile} from 'node:fs/promises'
 import {basename, dirname, join} from 'node:path'
 import {create} from 'tar'
+import {ZipFile} from 'yazl'
 import {BUN} from './bun.mjs'
 import {writeChecksums} from './checksums.mjs'
 import {compileOptimized} from './compile.mjs'
@@ -61,6 +62,13 @@ async function archive(folder) {
     .map((entry) => join(entry.parentPath, entry.name))
   const paths = files.sort().map((path) => path.slice(dirname(folder).length + 1))
   await create({file, cwd: dirname(folder), gzip: {level: 9}, portable: true, mtime: date}, paths)
+  if (SYSTEM !== 'windows') return
+
+  // PowerShell unpacks only zip files.
+  const zip = new ZipFile()
+  for (const path of paths) zip.addFile(join(dirname(folder), path), path, {mtime: date})
+  zip.end()
+  await writeFile(join(packages, `${basename(folder)}.zip`), zip.outputStream)
 }
 
 await rm(packages, {recursive: true, force: true})

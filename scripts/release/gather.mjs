@@ -47,9 +47,9 @@ await runScript(() => {
   const missing = required.filter((name) => !files.has(name))
   if (missing.length > 0) throw new Error(`${positionals[0]} lacks ${missing.join(', ')}`)
 
-  const optional = OPTIONAL_TARGETS.map((target) => nameArchive(version, target)).filter((name) =>
-    files.has(name),
-  )
+  const optional = OPTIONAL_TARGETS.map((target) => nameArchive(version, target))
+    .flatMap((name) => [name, name.replace(/tar\.gz$/, 'zip')])
+    .filter((name) => files.has(name))
   rmSync('packages', {recursive: true, force: true})
   mkdirSync('packages')
   for (const name of [...required, ...optional]) {

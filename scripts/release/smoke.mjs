@@ -1,11 +1,12 @@
 // Unpacks the archive that `npm run package` has built for this machine, and runs the main commands
 // with it.
+import {execFileSync} from 'node:child_process'
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {basename, join} from 'node:path'
 import {extract} from 'tar'
 import {runScript} from '../run-script.mjs'
-import {PROGRAM, TARGET} from '../system.mjs'
+import {PROGRAM, SYSTEM, TARGET} from '../system.mjs'
 import {nameArchive} from './files.mjs'
 import {tryProgram} from './try-program.mjs'
 
@@ -16,7 +17,10 @@ await runScript(() => {
 
   try {
     extract({file, cwd: folder, sync: true})
-    tryProgram(join(folder, basename(file, '.tar.gz'), PROGRAM))
+    const program = join(folder, basename(file, '.tar.gz'), PROGRAM)
+    // macOS kills a program whose signature is not valid.
+    if (SYSTEM === 'darwin') execFileSync('codesign', ['--verify', '--strict', program])
+    tryProgram(program)
   } finally {
     rmSync(folder, {recursive: true, force: true, maxRetries: 3})
   }
