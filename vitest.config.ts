@@ -2,6 +2,9 @@ import {readFileSync} from 'node:fs'
 import {availableParallelism} from 'node:os'
 import {configDefaults, defineConfig} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
+import {setEnvironment} from './test/support/environment.ts'
+
+setEnvironment()
 
 const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
 
@@ -10,7 +13,7 @@ const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
  * the main path with real servers.
  */
 const WINDOWS = {
-  include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems}.test.ts'],
+  include: ['test/lib/**/*.test.ts', 'test/{argv,smoke,systems,windows}.test.ts'],
   exclude: [
     'test/lib/os/{files,make-folder,whole-file}.test.ts',
     'test/lib/bench/report/files.test.ts',
@@ -24,12 +27,26 @@ const WINDOWS = {
 /** What Node loads, which other programs do not have. */
 const OF_NODE = ['test/{startup,loader}.test.ts']
 
+/**
+ * Tests that try all commands or large generated inputs, or build the package. They run with
+ * TESTS=all, as in `.ci/run`, and when they are named.
+ */
+const LARGE = [
+  'test/{build,hostile,shapes,smoke,values}.test.ts',
+  'test/{conservation,examples}/*.test.ts',
+  'test/commands/{decode-limits,stream/large}.test.ts',
+  'test/lib/apply/{loss,roundtrip}.test.ts',
+  'test/sessions/{bodies,many}-cluster.md',
+]
+const hasFilter = process.argv.slice(3).some((word) => !word.startsWith('-'))
+const runsLarge = process.env.TESTS === 'all' || hasFilter
+
 const {include, exclude} =
   process.platform === 'win32'
     ? WINDOWS
     : {
         include: ['test/**/*.test.ts', 'test/sessions/*.md'],
-        exclude: process.env.NATS_PROGRAM ? OF_NODE : [],
+        exclude: [...(process.env.NATS_PROGRAM ? OF_NODE : []), ...(runsLarge ? [] : LARGE)],
       }
 
 /**

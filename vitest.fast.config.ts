@@ -1,5 +1,5 @@
 import {readdirSync, readFileSync} from 'node:fs'
-import {dirname, join} from 'node:path'
+import {dirname, join, sep} from 'node:path'
 import {defineConfig, mergeConfig} from 'vitest/config'
 import config from './vitest.config.ts'
 
@@ -25,8 +25,11 @@ const units = readdirSync('test/lib', {recursive: true, encoding: 'utf8'})
   .filter((name) => name.endsWith('.test.ts'))
   .map((name) => join('test', 'lib', name))
 
+/** Patterns have slashes, also on Windows. */
+const toPattern = (file: string) => file.replaceAll(sep, '/')
+
 /** Only the unit tests that need no server. */
 export default mergeConfig(
   {...config, test: {...config.test, include: []}},
-  defineConfig({test: {include: units.filter((file) => !needsServer(file))}}),
+  defineConfig({test: {include: units.filter((file) => !needsServer(file)).map(toPattern)}}),
 )

@@ -2,6 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
+import {testOnLinux} from '../support/linux.ts'
 import {accountsConfig, createAccountPicker, startServer} from '../support/servers/server.ts'
 
 const next = createAccountPicker(
@@ -37,15 +38,12 @@ test('apply reports its failures when the reader of stdout exits', async () => {
   })
 })
 
-test.skipIf(process.platform !== 'linux')(
-  'apply completes its work before it reports a full disk',
-  async () => {
-    const {nats} = next()
-    const line = 'nats apply -f - --yes > /dev/full <<< "streams: [{name: A}]"; echo "code $?"'
-    expect(await nats.shell(line)).toMatchObject({
-      stdout: 'code 1\n',
-      stderr: expect.stringContaining('no space left'),
-    })
-    expect(await nats.json('stream ls --names')).toEqual(['A'])
-  },
-)
+testOnLinux('/dev/full', 'apply completes its work before it reports a full disk', async () => {
+  const {nats} = next()
+  const line = 'nats apply -f - --yes > /dev/full <<< "streams: [{name: A}]"; echo "code $?"'
+  expect(await nats.shell(line)).toMatchObject({
+    stdout: 'code 1\n',
+    stderr: expect.stringContaining('no space left'),
+  })
+  expect(await nats.json('stream ls --names')).toEqual(['A'])
+})

@@ -182,7 +182,7 @@ testRefusals('reply', [
 test('--command runs for several requests at the same time', async () => {
   const folder = temporaryFolder()
   // Each program waits until all ten have started.
-  const together = `sh -c "touch ${folder}/$$; until [ \\$(ls ${folder} | wc -l) = 10 ]; do sleep 0.1; done; cat"`
+  const together = `sh -c "touch ${folder}/$$; until [ \\$(ls ${folder} | wc -l | xargs) = 10 ]; do sleep 0.1; done; cat"`
   const {running, subject} = await replying(['--command', together, '--count', '10'])
   const bodies = await Promise.all(Array.from({length: 10}, (_, i) => ask(`${subject}.x`, `n${i}`)))
   expect(bodies.map(({body}) => body)).toEqual(Array.from({length: 10}, (_, i) => `n${i}`))

@@ -1,3 +1,4 @@
+import {execFileSync} from 'node:child_process'
 import {randomUUID} from 'node:crypto'
 import {readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
@@ -220,7 +221,7 @@ describe('secrets', () => {
     writeFileSync(join(cwd, 'list'), '!ps -eo args\n')
     const lines = [
       `set --user me --password ${secret}`,
-      `printf ${secret} | wc -c; ps -eo args`,
+      `printf ${secret} | wc -c | xargs; ps -eo args`,
       `!ps -eo args # ${secret}`,
       `shell -f list --token ${secret}`,
       '!printf "$NATS_PASSWORD"',
@@ -493,7 +494,7 @@ test('memory does not grow with the number of commands', async () => {
     alone: true,
   })
   const memory = () =>
-    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${running.child.pid}/status`, 'utf8'))![1]) /
+    Number(execFileSync('ps', ['-o', 'rss=', '-p', `${running.child.pid}`], {encoding: 'utf8'})) /
     1024
   const printed = (commands: number) =>
     running.waitFor('stdout', ({length}) => length >= commands * 'dark'.length)

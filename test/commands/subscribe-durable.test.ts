@@ -192,7 +192,7 @@ test('after a reader exits early, messages that were not in the pipe are not ack
   const config = {durable_name: 'C', ack_policy: 'explicit', ack_wait: 60e9}
   await client.api('CONSUMER.DURABLE.CREATE.LONG.C', {stream_name: 'LONG', config})
   const {stdout, code} = await nats.shell(
-    'nats sub --stream LONG --durable C --raw | head -1 | wc -c',
+    'nats sub --stream LONG --durable C --raw | head -1 | wc -c | xargs',
   )
   expect({stdout, code}).toEqual({stdout: '200001\n', code: 0})
 

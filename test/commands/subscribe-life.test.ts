@@ -4,6 +4,7 @@ import {join} from 'node:path'
 import type {NatsConnection} from '@nats-io/nats-core'
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
+import {testOnLinux} from '../support/linux.ts'
 import {subscribe, subscribed, three} from '../support/run/subscribing.ts'
 import {connectTo, until} from '../support/servers/client.ts'
 import {NOWHERE} from '../support/servers/nowhere.ts'
@@ -110,7 +111,7 @@ describe('stdout', () => {
     async (flags) => {
       const subject = `head${flags.replace(/\W/g, '')}`
       const done = nats.shell(
-        `nats sub ${subject} ${flags} -s ${server.url} 2>err | head -c 20 | wc -c; cat err; exit \${PIPESTATUS[0]}`,
+        `nats sub ${subject} ${flags} -s ${server.url} 2>err | head -c 20 | wc -c | xargs; cat err; exit \${PIPESTATUS[0]}`,
         {
           cwd: temporaryFolder(),
         },
@@ -149,9 +150,8 @@ describe('stdout', () => {
     expect(code).toBe(0)
   })
 
-  test.each(['', '--raw', '--json', '--dump -', '--report-subjects'])(
-    'on a full disk (%s) is a failure',
-    async (flags) => {
+  for (const flags of ['', '--raw', '--json', '--dump -', '--report-subjects']) {
+    testOnLinux('/dev/full', `on a full disk (${flags}) is a failure`, async () => {
       const subject = `full${flags.replace(/\W/g, '')}`
       const done = nats.shell(`nats sub ${subject} ${flags} --count 1 -s ${server.url} > /dev/full`)
       await subscribed(server, subject)
@@ -159,8 +159,8 @@ describe('stdout', () => {
       const {stderr, code} = await done
       expect(stderr).toMatch(/nats: error: .*no space left/)
       expect(code).toBe(1)
-    },
-  )
+    })
+  }
 })
 
 describe('--dump', () => {

@@ -105,7 +105,7 @@ test('--translate handles many large bodies at once', async () => {
     '30',
     '--raw',
     '--translate',
-    'wc -c',
+    'perl -0777 -nE "say length"',
   ])
   await client.publish(
     ...Array.from({length: 30}, () => ({subject: 'tr-many', data: new Uint8Array(900_000)})),

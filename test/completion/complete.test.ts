@@ -1,7 +1,14 @@
-import {describe, expect, test} from 'vitest'
+import {beforeEach, describe, expect, test, vi} from 'vitest'
 import {findCandidates} from '../../src/completion/complete.ts'
 import {findNameKind, type NameQuery} from '../../src/completion/kinds.ts'
+import {temporaryFolder} from '../support/lifetime.ts'
 import {commands, globalFlags, readBuildFile} from '../support/program/build.ts'
+
+// Plugins of this machine would be candidates.
+beforeEach(() => {
+  const empty = temporaryFolder()
+  for (const name of ['PATH', 'XDG_CONFIG_HOME']) vi.stubEnv(name, empty)
+})
 
 /** The candidates for the end of a line, and the requests for names. */
 async function complete(line: string, names: string[] = []) {

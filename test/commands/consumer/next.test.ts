@@ -85,7 +85,7 @@ test('next continues after its reader paused for longer than the timeout', async
   await create('MANY', 'PAUSED')
   const count = '--count 12000 --json --timeout 1s'
   const {stdout, stderr} = await nats.shell(
-    `nats consumer next MANY PAUSED ${count} | { sleep 3; wc -l; }`,
+    `nats consumer next MANY PAUSED ${count} | { sleep 3; wc -l | xargs; }`,
     {
       env: {NATS_URL: url},
     },

@@ -99,7 +99,7 @@ test('--embed saves credentials, a JWT and its seed, which connect without their
 
 test.each([
   ['', []],
-  ['sed -i s/first/FIRST/ "$1";', ['nats-edit-']],
+  ['sed -i.old s/first/FIRST/ "$1";', ['nats-edit-']],
 ])(
   'a signal during context edit (%j) ends the editor too, and keeps only changed text',
   async (work, left) => {

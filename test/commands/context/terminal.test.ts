@@ -67,7 +67,7 @@ test('context edit offers to edit invalid text again', async () => {
   const editor = join(store.home, 'editor')
   writeFileSync(
     editor,
-    'if grep -q "^user: : x" "$1"; then sed -i "s/^user:.*/user: x/" "$1"; else sed -i "s/^user:.*/user: : x/" "$1"; fi\n',
+    'if grep -q "^user: : x" "$1"; then sed -i.old "s/^user:.*/user: x/" "$1"; else sed -i.old "s/^user:.*/user: : x/" "$1"; fi\n',
   )
 
   const terminal = open(store, ['edit', 'alpha'], {EDITOR: `sh ${editor}`})
@@ -80,7 +80,7 @@ test('context edit offers to edit invalid text again', async () => {
 test('context edit keeps invalid text that is not edited again', async () => {
   const store = storeOfThree()
   const terminal = open(store, ['edit', 'alpha'], {
-    EDITOR: 'sed -i "s/^user:.*/user: : x/"',
+    EDITOR: 'sed -i.old "s/^user:.*/user: : x/"',
     TMPDIR: store.home,
   })
   await terminal.waitFor('stdout', /Edit again\?/)

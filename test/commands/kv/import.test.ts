@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {testOnLinux} from '../../support/linux.ts'
 import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
 import {type Client, connectTo, until} from '../../support/servers/client.ts'
@@ -122,7 +123,7 @@ test.each([1, 5])(
   60_000,
 )
 
-test('kv export reports a full disk', async () => {
+testOnLinux('/dev/full', 'kv export reports a full disk', async () => {
   const kv = await kvm.create('DISK')
   await kv.put('k', 'v')
   await nats.fails('kv export DISK --output /dev/full', 1, 'no space left')

@@ -4,6 +4,7 @@ import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
+import {testOnLinux} from '../../support/linux.ts'
 import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
 import {nats as program} from '../../support/run/cli.ts'
 import {testRefusals} from '../../support/run/refusals.ts'
@@ -196,7 +197,7 @@ test('get follows links to objects, and reports links to deleted objects, bucket
   )
 })
 
-test('get reports a full disk, and a limit on the size of files', async () => {
+testOnLinux('/dev/full', 'get reports a full disk, and a limit on the size of files', async () => {
   await put('big', randomBytes(8 * MB))
   const {cwd, ls} = folder()
   await nats.fails('object get OB big -O /dev/full', 1, 'cannot write /dev/full: no space left', {

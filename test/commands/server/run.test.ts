@@ -304,7 +304,7 @@ describe('failures', () => {
 
   test('reports a binary that is not nats-server', async () => {
     const folder = temporaryFolder()
-    await symlink('/bin/true', join(folder, 'nats-server'))
+    await symlink('/usr/bin/true', join(folder, 'nats-server'))
     const {stderr, code} = await nats(['server', 'run', '--binary', join(folder, 'nats-server')], {
       env,
     })

@@ -140,8 +140,8 @@ describe('at a terminal', () => {
   })
 
   test('a signal restores the screen too', async () => {
-    const running = system.nats.startShell(
-      `script -qec 'nats top N1 & echo "PID $!" >&2; wait $!; echo "code $?"' /dev/null`,
+    const running = system.nats.shellInTerminal(
+      'nats top N1 & echo "PID $!" >&2; wait $!; echo "code $?"',
     )
     await running.waitFor('stdout', /PID \d+[\s\S]*Connections Polled/)
     process.kill(Number(/PID (\d+)/.exec(running.stdout())![1]), 'SIGTERM')

@@ -67,7 +67,9 @@ test('the editor gets the configuration as YAML, with a comment on every field',
   expect(text).toMatch(/\n# \w.*\nmax_age: 1d12h\n/)
   expect(text).not.toContain('_nats.')
 
-  const edited = await edit("sed -i 's/^max_msgs: .*/max_msgs: 6/; s/^max_age: .*/max_age: 7d/'")
+  const edited = await edit(
+    "sed -i.old 's/^max_msgs: .*/max_msgs: 6/; s/^max_age: .*/max_age: 7d/'",
+  )
   expect(edited.stdout).toContain('- max_msgs: -1\n+ max_msgs: 6\n')
   expect(edited.stdout).toContain('+ max_age: 168h0m0s\nStream EY was updated')
   const {stdout} = await nats('stream info EY --json')
@@ -94,7 +96,7 @@ test.each([
   'invalid edited text is kept, and the stream does not change: %s',
   async (change, code, message) => {
     await nats('stream add EK --subjects ek --defaults')
-    const env = {EDITOR: `sed -i '${change}'`, TMPDIR: temporaryFolder()}
+    const env = {EDITOR: `sed -i.old '${change}'`, TMPDIR: temporaryFolder()}
     const {stderr} = await nats.fails(
       'stream edit EK -i --force',
       code,

@@ -40,7 +40,7 @@ test('stream edit without flags opens the editor at a terminal, and vi if none i
   const bin = temporaryFolder()
   writeFileSync(
     join(bin, 'vi'),
-    '#!/bin/sh\nsed -i "s/^description:.*/description: by vi/" "$1"\n',
+    '#!/bin/sh\nsed -i.old "s/^description:.*/description: by vi/" "$1"\n',
     {mode: 0o755},
   )
 

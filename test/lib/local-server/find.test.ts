@@ -106,7 +106,7 @@ describe('a server', () => {
 
   test('reports its version', async () => {
     expect(await serverVersion((await installedServer('2.9'))!)).toMatch(/^2\.9\.\d+$/)
-    expect(await serverVersion('/bin/true')).toBeUndefined()
+    expect(await serverVersion('/usr/bin/true')).toBeUndefined()
     expect(await serverVersion('/nowhere')).toBeUndefined()
   })
 })

@@ -74,12 +74,14 @@ describe('templates', () => {
   })
 
   test('have four formats of the time', () => {
-    const before = Date.now()
+    // Nanoseconds come from the precise clock, which drifts away from the other one.
+    const readClocks = () => [Date.now(), performance.timeOrigin + performance.now()]
+    const before = Math.min(...readClocks())
     const [unix, nano, stamp, time] = render('{{Unix}}|{{UnixNano}}|{{TimeStamp}}|{{Time}}').split(
       '|',
     )
 
-    const after = Date.now()
+    const after = Math.max(...readClocks())
     const isBetween = (time: number, step: number) => {
       expect(time).toBeGreaterThan(before - step)
       expect(time).toBeLessThanOrEqual(after)

@@ -6,11 +6,16 @@ import {temporaryFolder, workerFolder} from '../lifetime.ts'
 import {runInPool} from './process-pool.ts'
 import {inProcess, type Result, Running} from './running.ts'
 import {splitWords} from './shell-words.ts'
-import {quote, type Size, wrapInTerminal} from './terminal.ts'
+import {IN_TERMINAL, quote, type Size, wrapInTerminal} from './terminal.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..', '..')
 const BIN = join(ROOT, 'bin', 'nats.js')
 const JQ = join(import.meta.dirname, '..', 'tools', 'jq.cjs')
+const TOOLS = {
+  jq: [process.execPath, JQ].map(quote).join(' '),
+  hex: `perl -0777 -nE 'say join " ", unpack "(H2)*"'`,
+  'in-terminal': IN_TERMINAL,
+}
 /** Another program to test, such as the executable. */
 const {NATS_PROGRAM} = process.env
 /** Shared by all tests, so that the program is not compiled again for each HOME. */
@@ -121,13 +126,13 @@ function program(url?: () => string): Nats {
   const startShell: Nats['startShell'] = (script, given) =>
     startProgram('bash', ['-c', script], withProgram(complete(given)), true)
 
-  /** Puts the program and jq on the PATH. */
+  /** Puts the program on the PATH, and tools that are the same on all systems. */
   const withProgram = <O extends Options>(options: O): O => {
     const command = commandOf(options).map(quote).join(' ')
     const folder = programs.get(command) ?? workerFolder('nats-bin-')
     if (!programs.has(command)) {
       writeScript(join(folder, 'nats'), command)
-      writeScript(join(folder, 'jq'), [process.execPath, JQ].map(quote).join(' '))
+      for (const [name, line] of Object.entries(TOOLS)) writeScript(join(folder, name), line)
     }
 
     programs.set(command, folder)
@@ -254,9 +259,6 @@ function environment({env, home}: Options & {home: string}): NodeJS.ProcessEnv {
     HOME: home,
     // Windows uses this instead.
     USERPROFILE: home,
-    TZ: process.env.TZ ?? 'UTC',
-    // Shells print their errors in the language of the user, and a warning if it is not installed.
-    LC_ALL: 'C.UTF-8',
     NODE_COMPILE_CACHE: CODE_CACHE,
   }
   return {...PASSED_ON, ...own, ...env}

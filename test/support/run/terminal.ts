@@ -16,3 +16,7 @@ export function wrapInTerminal(
       : ['-qefc', inner, '/dev/null'],
   ]
 }
+
+/** A command that runs its argument in a terminal. */
+export const IN_TERMINAL =
+  process.platform === 'darwin' ? 'script -q /dev/null sh -c' : 'script /dev/null -qefc'
