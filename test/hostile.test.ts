@@ -1093,6 +1093,8 @@ test.each(Object.entries(COMMANDS))('%s cannot control the terminal', async (id,
     const json = output
       .replace(/\S*nats: error:.*/s, '')
       .split('\r\n')
+      // A progress bar is drawn and erased if the command is slow.
+      .map((line) => line.split('\r\u001b[K').at(-1)!)
       .filter((line) => /^[[\]{} ]/.test(line))
     const values = json[0] === '{' || json[0] === '[' ? [json.join('\n')] : json
     for (const value of values) expect(JSON.stringify(JSON.parse(value))).toContain(SLY)

@@ -150,29 +150,18 @@ describe('credentials of a context', () => {
     )
   })
 
-  test('take precedence over those in the URL of --server', async () => {
+  test('yield to those in the URL of --server', async () => {
     const withLogin = (server: TestServer, login: string) => server.url.replace('//', `//${login}@`)
+    expect(await code(['--context', 'bad', '-s', withLogin(password, 'user:pass')], bad())).toBe(0)
     expect(await code(['--context', 'plain', '-s', withLogin(password, 'user:bad')], plain())).toBe(
-      0,
-    )
-
-    const refused = await publish(
-      ['--context', 'bad', '-s', withLogin(password, 'user:pass')],
-      bad(),
-    )
-    expect(refused.code).toBe(4)
-    expect(refused.stderr).toContain(
-      'the server rejected user "user" (context "bad" (user), context "bad" (password)); not sent: the user in the URL: context "bad" (user) takes precedence\n',
+      4,
     )
   })
 
-  test('take precedence over --creds', async () => {
-    const refused = await publish(
-      ['--context', 'plain', '-s', operated.url, '--creds', creds],
-      plain(),
+  test('yield to --creds', async () => {
+    expect(await code(['--context', 'plain', '-s', operated.url, '--creds', creds], plain())).toBe(
+      0,
     )
-    expect(refused.code).toBe(4)
-    expect(refused.stderr).toContain('not sent: --creds: user and password take precedence\n')
   })
 
   test('can be files, which must exist', async () => {

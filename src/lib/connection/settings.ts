@@ -150,7 +150,7 @@ const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
 
 /** The precedence of the strongest of these settings: the lower number wins. */
 export const rankSources = (...settings: ({source: SettingSource} | undefined)[]): number =>
-  Math.min(...settings.map((setting) => (setting ? RANKS[setting.source.from] : Infinity)))
+  settings.reduce((best, one) => (one ? Math.min(best, RANKS[one.source.from]) : best), Infinity)
 
 /** @throws UsageError if both come from the same place */
 function chooseProxy(

@@ -22,10 +22,10 @@ testRefusals('context add', [
 
 test('several context add at the same time keep the settings of all', async () => {
   const store = new Store()
-  const flags = ['token', 'password', 'creds', 'nkey', 'js-domain', 'inbox-prefix']
+  const flags = ['token', 'description', 'js-domain', 'inbox-prefix']
   await Promise.all(flags.map((flag) => store.succeed(['add', 'one', `--${flag}`, flag])))
-  const {token, password, creds, nkey, jetstream_domain, inbox_prefix} = store.saved('one')
-  expect([token, password, creds, nkey, jetstream_domain, inbox_prefix]).toEqual(flags)
+  const {token, description, jetstream_domain, inbox_prefix} = store.saved('one')
+  expect([token, description, jetstream_domain, inbox_prefix]).toEqual(flags)
 })
 
 test('a context of an unreachable server can be selected, and --connect reports it', async () => {

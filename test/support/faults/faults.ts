@@ -72,6 +72,10 @@ export function listFaults(step: Step): Fault[] {
   return faults
 }
 
+/** Whether the fault can happen at this step. The steps of two runs can differ. */
+export const isPossible = ({kind}: Fault, step: Step): boolean =>
+  isMessage(step) || !['drop', 'late', 'no-leader'].includes(kind)
+
 /** Whether a second fault is tried in the recovery from this one. */
 export const beginsPair = ({kind, ms, when}: Fault): boolean =>
   when === 'before' && ms === 0 && ['cut', 'drop', 'no-leader'].includes(kind)

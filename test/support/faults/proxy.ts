@@ -1,7 +1,7 @@
 import {type AddressInfo, connect, createServer, type Socket} from 'node:net'
 import {splitOperations} from '../proxies/operations.ts'
 import {type Clock, realNow, sleep, yieldToSockets} from './clock.ts'
-import {type Fault, formatFault, type Side, type Step} from './faults.ts'
+import {type Fault, formatFault, isPossible, type Side, type Step} from './faults.ts'
 
 /** Real time for a response that is due, on a busy machine. */
 const RESPONSE_MS = 10_000
@@ -121,9 +121,12 @@ export class FaultProxy {
     if (!this.isArmed) return []
 
     const number = ++this.counts[side]
-    const faults = this.options.faults.filter((one) => one.side === side && one.number === number)
+    const step = {side, number, line}
+    const faults = this.options.faults.filter(
+      (fault) => fault.side === side && fault.number === number && isPossible(fault, step),
+    )
     for (const fault of faults) this.happened.set(fault, this.steps.length)
-    this.steps.push({side, number, line})
+    this.steps.push(step)
 
     const marks = faults.map((fault) => `  <-- ${formatFault(fault)}`).join('')
     this.note(`${side} ${number}: ${line.slice(0, 120)}${marks}`)

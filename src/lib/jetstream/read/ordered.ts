@@ -186,7 +186,10 @@ export class OrderedConsumer {
 
   private message(frame: Frame) {
     if (this.isStopped) return
-    if (this.early) return void this.early.push(frame.copy())
+    if (this.early) {
+      this.early.push(frame.copy())
+      return
+    }
 
     this.responses++
     this.hasNews = true
