@@ -234,7 +234,8 @@ export const sendEvents = (send: (message: EventMessage) => void): GroupEvents =
 export type GroupMessage =
   | EventMessage
   | {say: 'broken'; why: Described}
-  | {say: 'ready' | 'armed' | 'closed' | 'clock'}
+  | {say: 'ready' | 'armed' | 'closed'}
+  | {say: 'clock'; clock: number}
   | {say: 'report'; report: GroupReport}
 
 type Waiting = {resolve(answer: unknown): void; reject(error: unknown): void}

@@ -15,7 +15,7 @@ function offsetToMachine(): number {
   return best.offset
 }
 
-const OFFSET = offsetToMachine()
+let offset = offsetToMachine()
 
 /**
  * On agents: by how many milliseconds the coordinator's clock is ahead of the clock of this
@@ -23,11 +23,11 @@ const OFFSET = offsetToMachine()
  */
 let shift = 0
 
-/** Milliseconds of a monotonic clock that all processes of this machine share. */
-export const machineClock = (): number => performance.now() + OFFSET
+/** Milliseconds of a monotonic clock that all threads of this process share, after `alignClock`. */
+export const machineClock = (): number => performance.now() + offset
 
 /** The clock of a benchmark: `machineClock`, or on agents the clock of the coordinator. */
-export const clock = (): number => performance.now() + OFFSET + shift
+export const clock = (): number => performance.now() + offset + shift
 
 /**
  * Uses the clock of another machine in this thread.
@@ -36,6 +36,35 @@ export const clock = (): number => performance.now() + OFFSET + shift
  */
 export function shiftClock(ms: number): void {
   shift = ms
+}
+
+/** A comparison of clocks ends when it is this accurate (ms), or after this many rounds. */
+const ACCURATE_MS = 0.02
+const MAX_ROUNDS = 100
+
+/**
+ * Measures by how many milliseconds `machineClock` of this thread is ahead of that of another one.
+ * In Bun, `process.hrtime` begins anew in each thread.
+ *
+ * @param readOther asks the other thread for its time, which it reads between question and answer
+ */
+export async function compareClock(readOther: () => Promise<number>): Promise<number> {
+  let least = -Infinity
+  let most = Infinity
+  for (let round = 0; round < MAX_ROUNDS && most - least > ACCURATE_MS; round++) {
+    const before = machineClock()
+    const other = await readOther()
+    least = Math.max(least, before - other)
+    most = Math.min(most, machineClock() - other)
+  }
+
+  // Threads of Node have the same clock, which is more exact than any measurement.
+  return least <= 0 && most >= 0 ? 0 : (least + most) / 2
+}
+
+/** @param ms the result of `compareClock` in the main thread */
+export function alignClock(ms: number): void {
+  offset += ms
 }
 
 /** The maximum delay of a Node timer. */

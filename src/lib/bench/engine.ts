@@ -38,6 +38,7 @@ import {
   sum,
   TimelineRecorder,
 } from './totals.ts'
+import {runNumber} from './workload/messages.ts'
 import type {WorkloadSetup} from './workload/workload.ts'
 
 /** Time between the order to run and the start of the run, so that all threads are ready. */
@@ -263,7 +264,10 @@ class Bench {
     const reports = await running
     host.observer?.ends?.()
     const interrupted = this.ending?.interrupted ? true : undefined
-    return {started, ...combineRun(plan, reports, this.agents), timeline, interrupted}
+    const run = {stamp: runNumber(options.id, number), elapsed: clock() - start}
+    const isChecked = number >= 0 && !this.ending
+    const stored = isChecked ? await this.setup.readStored?.(run, host.signal) : undefined
+    return {started, ...combineRun(plan, reports, this.agents, stored), timeline, interrupted}
   }
 
   /**

@@ -38,6 +38,8 @@ export type Totals = {
   redelivered: number
   /** In microseconds; missing if no latency is measured. */
   latency?: LatencyStats
+  /** Why `latency` is missing, for a kind that measures one. */
+  latency_not_measured?: string
 }
 
 /** All times in microseconds. */
@@ -140,6 +142,7 @@ export class Tally {
       redelivered,
       errorMessages: [...this.errorMessages],
       latency: this.latencies.summary(latencyOf),
+      latency_not_measured: this.latencies.problem,
       record: this.recorder?.toRecord(),
     }
   }
@@ -164,6 +167,9 @@ export class Latencies {
   /** Calculates the mean and the standard deviation faster than the histogram. */
   private readonly spread = new Spread()
 
+  /** Why there is no summary, although latencies were recorded. */
+  problem: string | undefined
+
   record(milliseconds: number): void {
     if (milliseconds !== this.latest) this.flush()
     this.latest = milliseconds
@@ -172,9 +178,14 @@ export class Latencies {
 
   private flush(): void {
     if (this.times === 0) return
-    const nanoseconds = Math.max(0, Math.min(Math.round(this.latest * 1e6), MAX_LATENCY))
-    this.histogram.recordValueWithCount(nanoseconds, this.times)
-    this.spread.add(this.times, nanoseconds, 0)
+    const nanoseconds = Math.min(Math.round(this.latest * 1e6), MAX_LATENCY)
+    if (nanoseconds >= 0) {
+      this.histogram.recordValueWithCount(nanoseconds, this.times)
+      this.spread.add(this.times, nanoseconds, 0)
+    } else {
+      this.problem =
+        'messages seemed to arrive before they were sent, so the clocks of the clients differ'
+    }
     this.times = 0
   }
 
@@ -188,7 +199,7 @@ export class Latencies {
     this.flush()
     const {histogram, spread} = this
     const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
-    if (count === 0) return undefined
+    if (count === 0 || this.problem) return undefined
 
     const at = (percentile: number) => histogram.getValueAtPercentile(percentile) / MICROSECOND
     return withinExtremes({

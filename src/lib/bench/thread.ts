@@ -3,10 +3,13 @@
 import {parentPort, workerData} from 'node:worker_threads'
 import {describeError} from '../base/errors.ts'
 import {type GroupMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
+import {alignClock, machineClock} from './clock.ts'
 import type {RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 
 export type ThreadOrder =
+  | {say: 'clock'}
+  | {say: 'align'; ms: number}
   | {say: 'prepare'; order: RunOrder}
   | {say: 'run'; time: RunTime}
   | {say: 'reportPublished'; published: Map<number, number>}
@@ -21,7 +24,11 @@ const send = (message: GroupMessage) => port.postMessage(message)
 async function work(): Promise<void> {
   const group = await LocalGroup.start(workerData as GroupOptions, sendEvents(send))
   port.on('message', async (message: ThreadOrder) => {
-    if (message.say === 'prepare') {
+    if (message.say === 'clock') {
+      send({say: 'clock', clock: machineClock()})
+    } else if (message.say === 'align') {
+      alignClock(message.ms)
+    } else if (message.say === 'prepare') {
       await group.prepare(message.order)
       send({say: 'armed'})
     } else if (message.say === 'run') {

@@ -10,7 +10,7 @@ import {
   RemoteGroup,
   startAll,
 } from './client-group.ts'
-import {sleep} from './clock.ts'
+import {compareClock, sleep} from './clock.ts'
 import type {BenchmarkSettings, RunTime} from './plan.ts'
 import type {RunOrder} from './shares.ts'
 import type {ThreadOrder} from './thread.ts'
@@ -47,7 +47,19 @@ export async function startHere(
   const parts = Array.from({length: threads}, (_, i) =>
     members.filter((_, at) => at % threads === i),
   )
-  return startAll(parts.map((part) => ThreadGroup.start({...options, members: part}, events)))
+  const groups = await startAll(
+    parts.map((part) => ThreadGroup.start({...options, members: part}, events)),
+  )
+
+  // One after the other, and when no thread is busy starting.
+  try {
+    for (const group of groups) await group.alignClock()
+  } catch (error) {
+    await Promise.allSettled(groups.map((group) => group.close()))
+    throw error
+  }
+
+  return groups
 }
 
 /**
@@ -74,6 +86,11 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
     const group = new ThreadGroup(options, events)
     await group.ask('ready')
     return group
+  }
+
+  async alignClock(): Promise<void> {
+    const read = async () => (await this.ask<{clock: number}>('clock', {say: 'clock'})).clock
+    this.send({say: 'align', ms: await compareClock(read)})
   }
 
   protected send(order: ThreadOrder): void {

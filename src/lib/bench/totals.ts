@@ -4,6 +4,7 @@ import {counted, duration, number} from '../output/human.ts'
 import {type GroupReport, worstLoad} from './client-group.ts'
 import {checkDelivery} from './delivery/check.ts'
 import {describeLostSequences} from './delivery/describe.ts'
+import type {StoredMessages} from './delivery/stored.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from './kinds/index.ts'
 import type {AgentFacts, BenchmarkResult, ClientResult, Run, Spread, Timeline} from './result.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from './shares.ts'
@@ -28,6 +29,7 @@ export function sumReports(reports: ClientReport[]): Totals {
     errors.set(message, (errors.get(message) ?? 0) + count)
   }
 
+  const problem = reports.find((report) => report.latency_not_measured)?.latency_not_measured
   return {
     messages,
     bytes,
@@ -43,12 +45,18 @@ export function sumReports(reports: ClientReport[]): Totals {
     lost: of('lost'),
     duplicates: of('duplicates'),
     redelivered: of('redelivered'),
-    latency: mergeLatencies(reports.map(({latency}) => latency)),
+    latency: problem ? undefined : mergeLatencies(reports.map(({latency}) => latency)),
+    latency_not_measured: problem,
   }
 }
 
 /** Combines the reports of a run, without the clients of lost agents. */
-export function combineRun(plan: BenchmarkPlan, reports: GroupReport[], agents: AgentFacts[]) {
+export function combineRun(
+  plan: BenchmarkPlan,
+  reports: GroupReport[],
+  agents: AgentFacts[],
+  stored?: StoredMessages | 'unknown',
+) {
   const {kind, rate} = plan
   const hosts = new Map(
     agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
@@ -57,7 +65,7 @@ export function combineRun(plan: BenchmarkPlan, reports: GroupReport[], agents: 
   const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
   const publishers =
     kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
-  const checked = checkDelivery(clients, assignRoles(plan).length)
+  const checked = checkDelivery(clients, assignRoles(plan).length, stored)
 
   return {
     ...sumReports(measured),
@@ -126,6 +134,9 @@ export function listWarnings(
       `Messages have ${number(mean)} bytes on average, including headers, not ${number(plan.size)} (--size)`,
     )
   }
+
+  const problem = runs.find((run) => run.latency_not_measured)?.latency_not_measured
+  if (problem) warnings.push(`The latency is not measured: ${problem}`)
 
   for (const {host, late} of agents) {
     if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)

@@ -67,6 +67,21 @@ describe('reports no loss', () => {
     expect(await listConsumers(client, stream)).toEqual([])
   })
 
+  test.each([
+    ['a subject transform', {subject_transform: {src: '>', dest: 'moved.>'}}, 0],
+    ['interest retention', {retention: 'interest'}, undefined],
+  ])('in a stream with %s', async (_, config, notStored) => {
+    const stream = `P${++streams}`
+    await client.createStream(stream, {subjects: [stream], ...config})
+    const {run, code} = await bench(nats, `js pubsub ${stream} --stream ${stream} --msgs 200`)
+    expect({code, messages: run.messages, lost: run.lost}).toEqual({
+      code: 0,
+      messages: 200,
+      lost: 0,
+    })
+    expect(run.delivery?.not_stored).toBe(notStored)
+  })
+
   test.each(['2.9', '2.10', 'newest'] as const)(
     'in a used stream of server %s',
     async (version) => {
@@ -134,11 +149,31 @@ describe('names exactly the lost messages', () => {
     await resume()
 
     const {run, code, stderr} = await resultOf(running)
+    const lost = delivered + 50
+    expect({code, lost: run.lost}).toEqual({code: 9, lost})
+    expect(run.delivery).toMatchObject({not_stored: lost, lost_sequences: [[1, lost]]})
+    expect(stderr).toContain(`${lost} acknowledged messages lost: sequences 1-${lost}`)
+  })
+
+  test('that a limit removed before they were delivered', async () => {
+    const {stream, words} = plan('--rate 500 --msgs 1000')
+    const running = nats.start(`bench ${words} --json`)
+    const {delivered, resume} = await holdBack(client, stream)
+    await until(async () => (await lastSequence(client, stream)) === 1000)
+    const {config} = await client.api(`STREAM.INFO.${stream}`)
+    await client.api(`STREAM.UPDATE.${stream}`, {
+      ...config,
+      discard: 'old',
+      max_msgs: 1000 - delivered - 50,
+    })
+    await resume()
+
+    const {run, code} = await resultOf(running)
     expect({code, lost: run.lost}).toEqual({code: 9, lost: 50})
-    expect(run.delivery?.lost_sequences).toEqual([[delivered + 1, delivered + 50]])
-    expect(stderr).toContain(
-      `50 acknowledged messages lost: sequences ${delivered + 1}-${delivered + 50}`,
-    )
+    expect(run.delivery).toMatchObject({
+      not_stored: 0,
+      lost_sequences: [[delivered + 1, delivered + 50]],
+    })
   })
 
   test('after messages are deleted, also the last one', async () => {
@@ -154,7 +189,7 @@ describe('names exactly the lost messages', () => {
     await resume()
 
     const {stdout, code} = await running.done
-    const lost = `4 (sequences ${delivered + 2}, ${delivered + 7}-${delivered + 8}, 1000)`
+    const lost = `5 (sequences 1, ${delivered + 2}, ${delivered + 7}-${delivered + 8}, 1000)`
     expect(code).toBe(9)
     expect(stdout).toContain(`Lost: ${lost}`)
     expect(readFileSync(page, 'utf8')).toContain(lost)
@@ -182,8 +217,10 @@ describe('names exactly the lost messages', () => {
     await own.restart()
 
     const {run, code, stderr} = await resultOf(running)
-    expect({code, lost: run.lost}).toEqual({code: 9, lost: last - delivered})
-    expect(run.delivery?.lost_sequences).toEqual([[delivered + 1, last]])
+    // Without a stream at the end, only the subscriber tells what is lost.
+    const first = create ? 1 : delivered + 1
+    expect({code, lost: run.lost}).toEqual({code: 9, lost: last - first + 1})
+    expect(run.delivery?.lost_sequences).toEqual([[first, last]])
     expect(run.duplicates).toBe(0)
     expect(stderr).toContain(text)
   })

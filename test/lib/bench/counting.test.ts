@@ -149,11 +149,17 @@ describe('latencies', () => {
     expect(mergeLatencies([undefined])).toBeUndefined()
   })
 
-  test('are limited to 0 and the maximum', () => {
-    const {min, max, count} = record(-5, 1e12).summary('x')!
+  test('are limited to the maximum', () => {
+    const {min, max, count} = record(0, 1e12).summary('x')!
     expect(count).toBe(2)
     expect(min).toBeLessThanOrEqual(max)
     expect(max).toBeGreaterThan(3.5e9)
+  })
+
+  test('are not measured if one is negative', () => {
+    const latencies = record(1, -5, 2)
+    expect(latencies.summary('x')).toBeUndefined()
+    expect(latencies.problem).toContain('clocks')
   })
 
   test('can be merged', () => {

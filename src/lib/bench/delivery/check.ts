@@ -3,6 +3,7 @@ import type {ClientReport} from '../tally.ts'
 import {mergePauses, type Pause} from './pauses.ts'
 import {countNumbers, type NumberRange, RangeSet} from './ranges.ts'
 import type {PublisherRecord, SubscriberRecord} from './records.ts'
+import type {StoredMessages} from './stored.ts'
 
 /** What became of the messages of a run of `js pubsub`. */
 export type DeliveryCheck = {
@@ -16,6 +17,11 @@ export type DeliveryCheck = {
    * an agent was lost.
    */
   conclusive: boolean
+  /**
+   * Acknowledged, but not in the stream at the end, and not removed by its limits. They count as
+   * lost. Missing if the stream was not checked.
+   */
+  not_stored?: number
   /** Acknowledged, and not delivered yet when the run was stopped. They do not count as lost. */
   undelivered: number
   /** Sent, but neither acknowledged nor refused. They do not count as lost. */
@@ -35,6 +41,7 @@ type Subscriber = Omit<SubscriberRecord, 'received' | 'sequences'> & {
   client: number
   received: Map<number, RangeSet>
   sequences: RangeSet[]
+  isTrimmed?: boolean
 }
 
 const NOTHING = new RangeSet()
@@ -44,12 +51,17 @@ const sumBy = <T>(items: T[], count: (item: T) => number): number =>
 
 /**
  * Compares what the publishers got acknowledged with what the subscribers received. A message is
- * lost if any subscriber did not get it.
+ * lost if any subscriber did not get it, or the stream no longer has it.
  *
  * @param planned the number of clients, including those of lost agents
+ * @param stored `unknown` if the stream should have been checked, but could not
  * @returns undefined for kinds whose clients keep no records
  */
-export function checkDelivery(reports: ClientReport[], planned: number) {
+export function checkDelivery(
+  reports: ClientReport[],
+  planned: number,
+  stored?: StoredMessages | 'unknown',
+) {
   const publishers = reports.flatMap(({client, record}) =>
     record?.role === 'publisher' ? [{...record, client}] : [],
   )
@@ -60,15 +72,18 @@ export function checkDelivery(reports: ClientReport[], planned: number) {
 
   const drained = subscribers.filter(({isDrained}) => isDrained)
   const stopped = subscribers.filter(({isDrained}) => !isDrained)
-  const lost = countMissing(publishers, drained)
-  const sequences = findLostSequences(publishers, drained)
+  const stream = typeof stored === 'object' ? [readStream(stored)] : []
+  const lost = countMissing(publishers, [...drained, ...stream])
+  const notStored = countMissing(publishers, stream)
+  const sequences = findLostSequences(publishers, notStored > 0 ? [...drained, ...stream] : drained)
   const undelivered = countMissing(publishers, stopped)
 
   const delivery: DeliveryCheck = {
     acknowledged: sumBy(publishers, ({acknowledged}) => countNumbers(acknowledged)),
     lost_sequences: sequences,
     lost_sequences_exact: countNumbers(sequences) === lost,
-    conclusive: undelivered === 0 && reports.length === planned,
+    conclusive: undelivered === 0 && reports.length === planned && stored !== 'unknown',
+    not_stored: stream.length > 0 ? notStored : undefined,
     undelivered,
     unknown: sumBy(publishers, ({unknown}) => countNumbers(unknown)),
     unknown_delivered: sumBy(publishers, (one) => countUnknownDelivered(one, subscribers)),
@@ -91,11 +106,24 @@ const readSubscriber = (client: number, record: SubscriberRecord): Subscriber =>
   sequences: record.sequences.map((ranges) => new RangeSet(ranges)),
 })
 
+/** The stream as one more subscriber, which also has the messages that its limits have removed. */
+function readStream({record, isTrimmed}: StoredMessages): Subscriber {
+  return {...readSubscriber(-1, record), isTrimmed}
+}
+
+/** The numbers of a publisher's messages that a subscriber has, or need not have. */
+function listReceived({received, isTrimmed}: Subscriber, publisher: number): RangeSet {
+  const numbers = received.get(publisher) ?? NOTHING
+  if (!isTrimmed) return numbers
+  const [oldest = Number.MAX_SAFE_INTEGER] = numbers.ranges[0] ?? []
+  return new RangeSet([[0, oldest], ...numbers.ranges])
+}
+
 /** The numbers of acknowledged messages that at least one of the subscribers did not receive. */
 function findMissing({client, acknowledged}: Publisher, subscribers: Subscriber[]): RangeSet {
-  const missing = subscribers.flatMap(({received}) =>
-    acknowledged.flatMap((range) => (received.get(client) ?? NOTHING).findMissing(range)),
-  )
+  const missing = subscribers
+    .map((subscriber) => listReceived(subscriber, client))
+    .flatMap((received) => acknowledged.flatMap((range) => received.findMissing(range)))
   return new RangeSet(missing)
 }
 

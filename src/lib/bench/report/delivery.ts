@@ -28,6 +28,8 @@ export function listDeliveryRows({delivery, lost, duplicates, redelivered}: Run)
     ['Lost', conclusive ? lostText : inconclusive],
   ]
 
+  const {not_stored: notStored} = delivery
+  rows.push(['No Longer Stored', notStored === undefined ? NOT_MEASURED : number(notStored)])
   if (undelivered > 0) rows.push(['Not Delivered Yet', number(undelivered)])
   rows.push(
     ['Stored Twice', number(duplicates)],

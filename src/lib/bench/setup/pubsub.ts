@@ -3,6 +3,7 @@ import {CliError, describeError, NotFoundError} from '../../base/errors.ts'
 import {ifFound} from '../../jetstream/api.ts'
 import {type ConsumerConfig, consumerInfo} from '../../jetstream/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../jetstream/streams.ts'
+import {readStored} from '../delivery/stored.ts'
 import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumer, createConsumerConfig, removeConsumer} from './own-consumer.ts'
@@ -45,7 +46,18 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
     throw error
   }
 
-  return {...setup, facts: {consumer: common}, repair: () => repair(context, consumers), close}
+  const subjects = common.filter_subject ? [common.filter_subject] : []
+  return {
+    ...setup,
+    facts: {consumer: common},
+    repair: () => repair(context, consumers),
+    readStored: ({stamp, elapsed}, signal) =>
+      readStored(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
+        warn(`Cannot check that the messages are still stored: ${describeError(error).message}`)
+        return 'unknown' as const
+      }),
+    close,
+  }
 }
 
 function checkStream({config: {name, retention}, state}: StreamInfo): void {
@@ -59,7 +71,8 @@ function checkStream({config: {name, retention}, state}: StreamInfo): void {
 }
 
 function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
-  const consumer = {filter: [getSubjectFilter(plan)]}
+  // A transform stores the messages under other subjects. Subscribers recognize them by their stamps.
+  const consumer = {filter: config.subject_transform ? [] : [getSubjectFilter(plan)]}
   const inactive = Math.max(MIN_INACTIVE_MS, 2 * plan.idleTimeout) * 1e6
   return {
     ...createConsumerConfig({...plan, consumer, clients: 1}),

@@ -10,7 +10,7 @@ import type {Frame} from '../../wire/scanner.ts'
 import type {ClientRun} from '../client.ts'
 import {clock, sleep, whenAborted} from '../clock.ts'
 import {SubscriberRecorder} from '../delivery/records.ts'
-import {getSubjectFilter, getSubscriberConsumer} from '../plan.ts'
+import {getSubscriberConsumer} from '../plan.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
 import {type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
@@ -109,10 +109,10 @@ export class StreamSubscriber implements Workload, Receiver<void> {
    * @returns 0 if there are no messages on the subject
    */
   private async findLastSequence(): Promise<number> {
-    const {client, plan} = this.options
+    const {client, plan, facts} = this.options
     const found = await ifFound(
       client.api.request<{message: {seq: Integer}}>(`STREAM.MSG.GET.${plan.stream.name}`, {
-        last_by_subj: getSubjectFilter(plan),
+        last_by_subj: facts.consumer?.filter_subject ?? '>',
       }),
     )
     return Number(found?.message.seq ?? 0)

@@ -4,6 +4,7 @@ import type {ConsumerConfig} from '../../jetstream/consumers.ts'
 import type {Announcement} from '../../jetstream/loss/announcement.ts'
 import type {StreamConfig} from '../../jetstream/streams.ts'
 import type {BenchClient, ClientRun} from '../client.ts'
+import type {StoredMessages} from '../delivery/stored.ts'
 import type {GroupMember, SettingName, SettingsWith} from '../plan.ts'
 
 /** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */
@@ -117,6 +118,16 @@ export type WorkloadSetup = {
    * errors it is called again.
    */
   repair?(): Promise<void>
+  /**
+   * Called after each run that was not ended early.
+   *
+   * @param elapsed milliseconds since the run began
+   * @returns `unknown` if the stream cannot be read
+   */
+  readStored?(
+    run: {stamp: number; elapsed: number},
+    signal: AbortSignal,
+  ): Promise<StoredMessages | 'unknown' | undefined>
   close?(): Promise<void>
 }
 
