@@ -72,7 +72,7 @@ const sessions = {
 
 export default defineConfig({
   plugins: [sessions],
-  define: {VERSION: JSON.stringify(version), EXECUTABLE: "''"},
+  define: {VERSION: JSON.stringify(version), EXECUTABLE: process.versions.bun ? "'bun'" : "''"},
   test: {
     include,
     exclude: [...configDefaults.exclude, ...exclude],

@@ -74,7 +74,7 @@ function request(messages, own) {
       answered('bench.svc.bare', serve('bench.svc.bare'), () =>
         bare('request', 'request', 'bench.svc.bare', messages, SIZE),
       ),
-    ratio: 0.6,
+    ratio: 0.9,
     reference: 27_000,
   }
 }
@@ -133,7 +133,7 @@ function storeAndConsume(storage, messages) {
 }
 
 const KV = `KV_${BUCKET}`
-const keys = 60_000
+const keys = 30_000
 async function fillBucket() {
   await makeStream(KV, `$KV.${BUCKET}.>`, 'file')
   await nats('kv', 'put', '--bucket', BUCKET, ...of(keys, SIZE)).ended
@@ -144,16 +144,16 @@ export const cases = [
   publish(128, 15_000_000, {reference: 5_900_000}),
   publish(1024, 6_000_000),
   receive(5_000_000),
-  request(80_000, false),
-  request(80_000, true),
+  request(30_000, false),
+  request(30_000, true),
   ...['file', 'memory'].flatMap((storage) => [
-    toStream('sync', storage, 80_000, (count) => ['request', 'publish', SUBJECT, count, SIZE], {
-      ratio: 0.6,
+    toStream('sync', storage, 30_000, (count) => ['request', 'publish', SUBJECT, count, SIZE], {
+      ratio: 0.9,
       reference: 52_000,
     }),
     toStream('async', storage, 1_000_000, (count) => ['js-async', SUBJECT, count, SIZE], {
       rate: 400_000,
-      reference: 380_000,
+      reference: 330_000,
     }),
     toStream('atomic', storage, 1_000_000, (count) => ['js-atomic', SUBJECT, count, SIZE], {
       reference: 430_000,
@@ -174,8 +174,8 @@ export const cases = [
       rate: 330_000,
       reference: 330_000,
     }),
-    fromStream('get sync', storage, 100_000, (count) => ['request', 'get', STREAM, count, SIZE], {
-      ratio: 0.6,
+    fromStream('get sync', storage, 30_000, (count) => ['request', 'get', STREAM, count, SIZE], {
+      ratio: 0.9,
       reference: 46_000,
     }),
     // The server counts the remaining messages for each batch, which is slow in memory.
@@ -189,7 +189,7 @@ export const cases = [
     ['request', 'publish', `$KV.${BUCKET}.0`, keys, SIZE],
     {
       before: () => makeStream(KV, `$KV.${BUCKET}.>`, 'file'),
-      ratio: 0.6,
+      ratio: 0.9,
     },
   ),
   alone(
@@ -198,7 +198,7 @@ export const cases = [
     ['request', 'get', KV, keys, SIZE, `$KV.${BUCKET}.0`],
     {
       prepare: fillBucket,
-      ratio: 0.6,
+      ratio: 0.9,
       reference: 46_000,
     },
   ),

@@ -5,7 +5,8 @@
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {readFileSync} from 'node:fs'
-import {BIN, env, median, ROUNDS, startServer, timed} from './lab.mjs'
+import {BIN, env, folder, median, ROUNDS, startServer, timed} from './lab.mjs'
+import {commandFor} from './runtime.mjs'
 
 const STREAMS = Number(process.env.STREAMS ?? 5000)
 const SECONDS = Number(process.env.SECONDS ?? 20)
@@ -19,7 +20,7 @@ for (const i of numbers) {
 }
 const last = `S${numbers.at(-1)}`
 
-const program = `stty cols 200 rows 60; echo "PID $$"; exec '${process.execPath}' '${BIN}' browse --server ${url}`
+const program = `stty cols 200 rows 60; echo "PID $$"; exec '${commandFor(BIN, folder).join("' '")}' browse --server ${url}`
 const figures = {'first picture': [], 'last streams': [], 'sorted by problem': [], 'stream ls': []}
 let idle = {}
 for (let round = 1; round <= ROUNDS; round++) {

@@ -2,14 +2,22 @@
 // interleaved runs against one server.
 //
 //   npm run bench:compare -- /path/to/other/nats       ROUNDS=7 npm run bench:compare -- ../before/bin/nats.js
-//
-// `npm run package` makes the executable, which is then measured as well.
 import {execFileSync, spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {closeSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
-import {BIN, env, executable, folder, human, machine, median, ROUNDS, startServer} from './lab.mjs'
+import {
+  BIN,
+  compileExecutable,
+  env,
+  folder,
+  human,
+  machine,
+  median,
+  ROUNDS,
+  startServer,
+} from './lab.mjs'
 
 const [path] = process.argv.slice(2)
 if (!path) {
@@ -20,8 +28,8 @@ const other = resolve(path)
 const programs = new Map([
   ['other', /\.[cm]?js$/.test(other) ? [process.execPath, other] : [other]],
   ['npm package', [process.execPath, BIN]],
+  ['executable', [compileExecutable()]],
 ])
-if (executable) programs.set('executable', [executable])
 
 /** Kinds of `nats bench` with their number of messages; `peer` runs at the same time. */
 const BENCHMARKS = [

@@ -1,17 +1,9 @@
-// How the processor time of `dead-letters ls` and `replay` grows with the number of dead letters of
-// a work queue.
-//
-//   npm run bench:dead-letters        LETTERS=20000 COMPARE=other/bin/nats.js npm run bench:dead-letters
-import {readFileSync} from 'node:fs'
-import {join, resolve} from 'node:path'
-import {BIN, check, folder, human, machine, median, ROUNDS, run, startServer} from './lab.mjs'
+import {resolve} from 'node:path'
+import {BIN, check, human, machine, median, ROUNDS, run, startServer, timed} from './lab.mjs'
 
 const FEW = Number(process.env.LETTERS ?? 10_000)
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
 const COMMANDS = {ls: ['ls', '--json'], replay: ['replay', '--all', '--force']}
-const USAGE = join(folder, 'usage.json')
-const REPORT_USAGE = `data:text/javascript,import {writeFileSync} from 'node:fs';
-  process.on('exit', () => writeFileSync(${JSON.stringify(USAGE)}, JSON.stringify(process.resourceUsage())))`
 
 const {nc, api, close} = await startServer()
 
@@ -51,10 +43,8 @@ async function prepare(count) {
 
 async function measure(program, words) {
   const args = [program, 'dead-letters', ...words]
-  const code = await run(['--import', REPORT_USAGE, ...args], {stderr: 'ignore'}).ended
-  if (code !== 0) throw new Error(`${args.join(' ')} ended with exit code ${code}`)
-  const {userCPUTime, systemCPUTime, maxRSS} = JSON.parse(readFileSync(USAGE, 'utf8'))
-  return {seconds: (userCPUTime + systemCPUTime) / 1e6, memory: maxRSS / 1024}
+  const {cpu, memory} = await timed(1, args)
+  return {seconds: cpu, memory}
 }
 
 console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)

@@ -2,22 +2,19 @@
 // the limits.
 //
 //   npm run bench:decode        COMPARE=other/bin/nats.js MESSAGES=50000 npm run bench:decode -- speed
-import {readFileSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {gzipSync} from 'node:zlib'
 import {encode as toMsgpack} from '@msgpack/msgpack'
 import {headers} from '@nats-io/transport-node'
 import avsc from 'avsc'
 import {encode as toCbor} from 'cborg'
-import {BIN, folder, human, machine, ROUNDS, run, startServer} from './lab.mjs'
+import {BIN, folder, human, machine, ROUNDS, startServer, timed} from './lab.mjs'
 import {DECODED, REFUSED} from './large-bodies.mjs'
 
 const MESSAGES = Number(process.env.MESSAGES ?? 100_000)
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
 const PARTS = process.argv.length > 2 ? process.argv.slice(2) : ['speed', 'limits']
-const USAGE = join(folder, 'usage.json')
-const REPORT_USAGE = `data:text/javascript,import {writeFileSync} from 'node:fs';
-  process.on('exit', () => writeFileSync(${JSON.stringify(USAGE)}, JSON.stringify(process.resourceUsage())))`
 
 const ORDER = {
   note: null,
@@ -70,10 +67,8 @@ async function store(count, data, options) {
 
 async function measure(program, flags) {
   const args = [program, 'stream', 'cat', 'S', ...flags]
-  const code = await run(['--import', REPORT_USAGE, ...args], {stderr: 'ignore'}).ended
-  if (code !== 0) throw new Error(`${args.join(' ')} ended with exit code ${code}`)
-  const {userCPUTime, systemCPUTime, maxRSS} = JSON.parse(readFileSync(USAGE, 'utf8'))
-  return {seconds: (userCPUTime + systemCPUTime) / 1e6, memory: maxRSS / 1024}
+  const {cpu, memory} = await timed(1, args)
+  return {seconds: cpu, memory}
 }
 
 async function measureSpeed() {

@@ -1,8 +1,3 @@
-// The processor time of `stream cat --expression`, as a ratio to reading the same messages without
-// a filter.
-//
-//   npm run bench:filters        MESSAGES=100000 COMPARE=other/bin/nats.js npm run bench:filters
-import {readFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {
   BIN,
@@ -20,9 +15,6 @@ import {
 const MESSAGES = Number(process.env.MESSAGES ?? 200_000)
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
 const OUTPUT = join(folder, 'output')
-const USAGE = join(folder, 'usage.json')
-const REPORT_USAGE = `data:text/javascript,import {writeFileSync} from 'node:fs';
-  process.on('exit', () => writeFileSync(${JSON.stringify(USAGE)}, JSON.stringify(process.resourceUsage())))`
 
 /** Each expression, with the number of messages that it selects. */
 const CASES = [
@@ -56,10 +48,9 @@ async function measure(program, expression, matches) {
   if (expression) args.push('--expression', expression)
   if (expression.includes('decoded')) args.push('--decode', 'json')
 
-  await timed(MESSAGES, ['--import', REPORT_USAGE, ...args], {output: OUTPUT})
+  const {cpu} = await timed(MESSAGES, args, {output: OUTPUT})
   check(args, await countLines(OUTPUT), matches)
-  const {userCPUTime, systemCPUTime} = JSON.parse(readFileSync(USAGE, 'utf8'))
-  return (userCPUTime + systemCPUTime) / 1e6
+  return cpu
 }
 
 console.log(`${machine}, ${human(MESSAGES)} messages, medians of ${ROUNDS} interleaved runs`)

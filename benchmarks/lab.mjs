@@ -6,10 +6,8 @@ import {once} from 'node:events'
 import {
   closeSync,
   createReadStream,
-  existsSync,
   mkdtempSync,
   openSync,
-  readdirSync,
   readFileSync,
   rmSync,
   statSync,
@@ -20,14 +18,9 @@ import {performance} from 'node:perf_hooks'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {connect} from '@nats-io/transport-node'
 import {spawnOnLeash} from '../scripts/leash.mjs'
+import {BIN, commandFor, compileOnce, IS_COMPILED} from './runtime.mjs'
 
-export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
-const packages = join(import.meta.dirname, '..', 'packages')
-const packed =
-  existsSync(packages) &&
-  readdirSync(packages).find((name) => existsSync(join(packages, name, 'nats')))
-/** The executable, if `npm run package` has made it. */
-export const executable = packed && join(packages, packed, 'nats')
+export {BIN}
 export const ROUNDS = Number(process.env.ROUNDS ?? 3)
 
 export const folder = mkdtempSync(join(tmpdir(), 'nats-bench-'))
@@ -39,9 +32,13 @@ process.on('exit', () => {
   rmSync(folder, {recursive: true, force: true})
 })
 
-/** Starts a program of Node. `ended` resolves to its exit code. */
-export function run(args, {stdin = 'ignore', stdout = 'ignore', stderr = 'inherit'} = {}) {
-  return watch(spawn(process.execPath, args, {env, cwd: folder, stdio: [stdin, stdout, stderr]}))
+export const compileExecutable = () => compileOnce(BIN, folder)
+
+/** Starts a script. `ended` resolves to its exit code. */
+export function run([script, ...args], options = {}) {
+  const {stdin = 'ignore', stdout = 'ignore', stderr = 'inherit'} = options
+  const [program, ...words] = [...commandFor(script, folder), ...args]
+  return watch(spawn(program, words, {env, cwd: folder, stdio: [stdin, stdout, stderr]}))
 }
 
 function watch(child) {
@@ -107,8 +104,18 @@ export function peakMemory({pid}) {
   }
 }
 
+/** Processor seconds of the child processes that have ended; NaN without /proc. */
+function childSeconds() {
+  try {
+    const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ')
+    return (Number(fields[13]) + Number(fields[14])) / 100
+  } catch {
+    return Number.NaN
+  }
+}
+
 /**
- * Runs a program, and measures its time and memory.
+ * Runs a program, and measures its time, processor time and memory.
  *
  * @param amount the work for the rate
  * @param options files for stdin and stdout; with `enough`, the program is interrupted when stdout
@@ -116,6 +123,9 @@ export function peakMemory({pid}) {
  */
 export async function timed(amount, args, {input, output, enough = Infinity} = {}) {
   const files = [input && openSync(input, 'r'), output && openSync(output, 'w')]
+  // Compiling must not count.
+  commandFor(args[0], folder)
+  const cpuBefore = childSeconds()
   const start = performance.now()
   const elapsed = () => (performance.now() - start) / 1000
   const child = run(args, {stdin: files[0], stdout: files[1], stderr: 'ignore'})
@@ -135,7 +145,7 @@ export async function timed(amount, args, {input, output, enough = Infinity} = {
   if (code !== 0) throw new Error(`${args.join(' ')} ended with exit code ${code}`)
 
   seconds ??= elapsed()
-  return {rate: amount / seconds, seconds, memory}
+  return {rate: amount / seconds, seconds, cpu: childSeconds() - cpuBefore, memory}
 }
 
 export async function countLines(path) {
@@ -153,7 +163,8 @@ export function check(args, found, wanted) {
 
 export const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1]
 export const human = (value) => Math.round(value).toLocaleString('en-US')
-export const machine = `Node ${process.version}, ${availableParallelism()} cores (${cpus()[0].model})`
+const runtime = IS_COMPILED ? 'Executable' : `Node ${process.version}`
+export const machine = `${runtime}, ${availableParallelism()} cores (${cpus()[0].model})`
 
 function show(name, results, unit, base) {
   const rate = median(results.map((result) => result.rate))
@@ -169,11 +180,14 @@ function show(name, results, unit, base) {
 
 /**
  * Runs each case: `nats` is the command, `bare` the plain loop. Both return a rate, and perhaps
- * further figures.
+ * further figures. Arguments of the script select cases by the start of their name.
  */
 export async function compare(cases) {
   console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
+  const wanted = process.argv.slice(2)
   for (const {name, unit = '/s', prepare, nats, bare} of cases) {
+    if (wanted.length > 0 && !wanted.some((start) => name.startsWith(start))) continue
+
     await prepare?.()
     const results = {nats: [], bare: []}
     for (let round = 0; round < ROUNDS; round++) {

@@ -1,14 +1,11 @@
 // The processor time of `stream cat --schema` for Protobuf bodies of several shapes.
 //
 //   npm run bench:protobuf        COMPARE=other/bin/nats.js npm run bench:protobuf
-import {readFileSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
-import {BIN, folder, human, machine, median, ROUNDS, run, startServer} from './lab.mjs'
+import {BIN, folder, human, machine, median, ROUNDS, run, startServer, timed} from './lab.mjs'
 
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
-const USAGE = join(folder, 'usage.json')
-const REPORT_USAGE = `data:text/javascript,import {writeFileSync} from 'node:fs';
-  process.on('exit', () => writeFileSync(${JSON.stringify(USAGE)}, JSON.stringify(process.resourceUsage())))`
 
 const SCHEMA = ['--schema', 'order.proto:Order']
 const PROTO = `syntax = "proto3";
@@ -53,9 +50,8 @@ async function runToEnd(args) {
 }
 
 async function measure(program) {
-  await runToEnd(['--import', REPORT_USAGE, program, 'stream', 'cat', 'ORDERS', '--raw', ...SCHEMA])
-  const {userCPUTime, systemCPUTime} = JSON.parse(readFileSync(USAGE, 'utf8'))
-  return (userCPUTime + systemCPUTime) / 1e6
+  const {cpu} = await timed(1, [program, 'stream', 'cat', 'ORDERS', '--raw', ...SCHEMA])
+  return cpu
 }
 
 const {api, close} = await startServer()

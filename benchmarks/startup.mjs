@@ -6,7 +6,8 @@ import {execFileSync, spawnSync} from 'node:child_process'
 import {resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
 import {newestNode} from '../scripts/newest-node.mjs'
-import {BIN, executable, folder as home, median, startServer} from './lab.mjs'
+import {BIN, compileExecutable, folder as home, median, startServer} from './lab.mjs'
+import {commandFor} from './runtime.mjs'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 60)
 const OTHER = process.env.COMPARE && resolve(process.env.COMPARE)
@@ -16,11 +17,13 @@ const {url, close} = await startServer()
 // starting.
 const {NODE_EXTRA_CA_CERTS: _, ...inherited} = process.env
 const env = {...inherited, HOME: home, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: '', NATS_URL: url}
-spawnSync(
-  process.execPath,
-  [BIN, 'stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults'],
-  {env},
-)
+for (const line of [
+  'stream add ORDERS --subjects orders --defaults',
+  'kv add CONFIG',
+  'kv put CONFIG theme dark',
+]) {
+  spawnSync(process.execPath, [BIN, ...line.split(' ')], {env})
+}
 
 /** Commands, and their maximum time as a multiple of `node -e 0`. */
 const cases = [
@@ -36,6 +39,8 @@ const cases = [
     args: ['pub', 'bench.startup', 'hello'],
     more: {NODE_DISABLE_COMPILE_CACHE: '1'},
   },
+  {name: 'kv get', args: ['kv', 'get', 'CONFIG', 'theme']},
+  {name: 'kv put', args: ['kv', 'put', 'CONFIG', 'theme', 'dark']},
   {name: 'stream info', args: ['stream', 'info', 'ORDERS'], goal: 1.6},
   {name: 'stream ls', args: ['stream', 'ls'], goal: 1.6},
 ]
@@ -43,16 +48,14 @@ const cases = [
 /** Builds of the program, and the Node that each is compared with. */
 const newest = newestNode()
 const programs = [
+  {name: 'executable', node: process.execPath, program: [compileExecutable()]},
   {name: process.version, node: process.execPath, program: [process.execPath, BIN]},
-  ...(OTHER
-    ? [{name: 'compared', node: process.execPath, program: [process.execPath, OTHER]}]
-    : []),
+  ...(OTHER ? [{name: 'compared', node: process.execPath, program: commandFor(OTHER)}] : []),
   {
     name: execFileSync(newest, ['--version'], {encoding: 'utf8'}).trim(),
     node: newest,
     program: [newest, BIN],
   },
-  ...(executable ? [{name: 'executable', node: newest, program: [executable]}] : []),
 ]
 
 function time([program, ...args], more) {
@@ -90,7 +93,4 @@ console.log(
 for (const {name, goal, times} of rows) {
   const cells = programs.map(({node}, i) => cell(times[i], node))
   console.log(`${name.padEnd(12)}${cells.join('')}${goal ? `  (goal ${goal}x)` : ''}`)
-}
-if (!executable) {
-  console.log('\n`npm run package` makes the executable, which is then measured as well.')
 }

@@ -8,7 +8,7 @@ const here = (file) => join(import.meta.dirname, 'slim', file)
 
 /** Only oclif's parser and base class are used. */
 const OCLIF_UNUSED =
-  /^(node:readline|clean-stack|indent-string|wrap-ansi|(\.\.?\/)+(config|help|help\/index|help\/util|ux|ux\/list|ux\/theme|ux\/write|logger|screen|performance|handle|warn|errors\/pretty-print|util\/fs))$/
+  /^(node:(os|readline|url)|clean-stack|indent-string|wrap-ansi|(\.\.?\/)+(config|help|help\/index|help\/util|ux|ux\/list|ux\/theme|ux\/write|logger|screen|performance|handle|warn|errors\/pretty-print|util\/fs))$/
 
 /** Files whose text is changed. */
 const OCLIF_COMMAND = /@oclif[\\/]core[\\/]lib[\\/]command\.js$/

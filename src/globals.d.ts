@@ -12,11 +12,22 @@ interface ImportMeta {
   glob(pattern: string): {[path: string]: () => Promise<unknown>}
 }
 
+/** A socket of Bun. */
+type BunHandle = {
+  /** Returns the number of bytes that were accepted, or -1 if the socket is closed. */
+  write(bytes: Uint8Array): number
+  setNoDelay(noDelay: boolean): void
+  pause(): void
+  resume(): void
+  end(): void
+  close(): void
+  unref(): void
+}
+
 /** The parts of Bun that the executable uses. */
 declare const Bun: {
   file(fd: number): {stream(): ReadableStream<Uint8Array>}
-  connect(options: {
-    fd: number
-    socket: {data(): void; close(): void}
-  }): Promise<{end(): void; unref(): void}>
+  connect(
+    options: ({fd: number} | {hostname: string; port: number}) & {socket: object},
+  ): Promise<BunHandle>
 }

@@ -1,7 +1,7 @@
-// A minimal connection: node:net and the client protocol, with as little code per message as
+// A minimal connection: the runtime's fastest socket and the client protocol, with as little code per message as
 // possible. https://docs.nats.io/reference/reference-protocols/nats-protocol
-import {createConnection} from 'node:net'
 import {performance} from 'node:perf_hooks'
+import {connectWithBun, connectWithNode} from './runtimes.mjs'
 
 const READ_BYTES = 1 << 20
 const CR = 13
@@ -115,15 +115,9 @@ export async function open(url, {message, chunk = () => {}}) {
     else if (line.startsWith('-ERR')) throw new Error(line)
   }
 
-  const socket = createConnection({
-    host: hostname,
-    port: Number(port),
-    noDelay: true,
-    onread: {
-      buffer: () => (kept > 0 ? buffer.subarray(kept) : buffer),
-      callback: read,
-    },
-  })
+  const connect = globalThis.Bun ? connectWithBun : connectWithNode
+  const space = () => (kept > 0 ? buffer.subarray(kept) : buffer)
+  const socket = connect(hostname, Number(port), space, read)
   await ready
   socket.write('CONNECT {"verbose":false,"headers":true,"no_responders":true,"protocol":1}\r\n')
 

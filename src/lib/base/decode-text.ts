@@ -1,6 +1,7 @@
 import {isUtf8} from 'node:buffer'
-import {TextDecoder} from 'node:util'
 import {CliError} from './errors.ts'
+
+type Decoder = InstanceType<typeof TextDecoder>
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
@@ -34,7 +35,7 @@ export function decodeText(bytes: Uint8Array, name = 'the text'): string {
 
 /** @param bytes the next chunk, or undefined at the end */
 function decodeUtf16(
-  decoder: TextDecoder,
+  decoder: Decoder,
   bytes: Uint8Array | undefined,
   name: string,
   stream = false,
@@ -63,7 +64,7 @@ export async function* toUtf8(
   input: AsyncIterable<Uint8Array>,
   name = 'the input',
 ): AsyncGenerator<Uint8Array> {
-  let decoder: TextDecoder | undefined
+  let decoder: Decoder | undefined
   for await (const {chunk, isFirst} of withWholeStart(input)) {
     const encoding = isFirst ? detectEncoding(chunk) : undefined
     if (encoding && encoding !== 'utf-8') decoder = new TextDecoder(encoding, {fatal: true})

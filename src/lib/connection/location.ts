@@ -1,4 +1,3 @@
-import {fileURLToPath} from 'node:url'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, UsageError} from '../base/errors.ts'
 import {MASK, mayBeSecret} from '../base/secrets.ts'
@@ -9,7 +8,9 @@ import {describeSource, type Setting, type SettingName, type Settings} from './s
 
 /** The path of a location with `~`, `file://`, or environment variables, like in the Go client. */
 export function filePath(location: string): string {
-  if (location.startsWith('file://')) return fileURLToPath(location)
+  if (location.startsWith('file://')) {
+    return process.getBuiltinModule('node:url').fileURLToPath(location)
+  }
   return location
     .replace(/^~(?=[/\\]|$)/, () => homeFolder())
     .replace(

@@ -1,8 +1,7 @@
 import {lookup} from 'node:dns/promises'
-import {isIP} from 'node:net'
 import {failure} from '../base/errors.ts'
 import {largest, smallest} from '../base/integers.ts'
-import {formatUrl, type Server} from '../wire/server.ts'
+import {formatUrl, isIpAddress, type Server} from '../wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
 import {flushWithin} from './flush.ts'
 import {findProxy} from './proxy.ts'
@@ -22,7 +21,7 @@ export type AddressResult = {time: string; address: string} & (
  * only the server itself.
  */
 export async function resolveAddresses(server: Server, settings: Settings): Promise<Server[]> {
-  if (isIP(server.host) || findProxy(settings)) return [server]
+  if (isIpAddress(server.host) || findProxy(settings)) return [server]
   const found = await lookup(server.host, {all: true}).catch(() => [])
   return found.length > 0 ? found.map(({address}) => ({...server, address})) : [server]
 }

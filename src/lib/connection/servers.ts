@@ -1,4 +1,3 @@
-import {isIPv6} from 'node:net'
 import type {NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {UsageError} from '../base/errors.ts'
 import {MASK, maskUrls} from '../base/secrets.ts'
@@ -72,9 +71,11 @@ function parseServer(text: string, where: string): Server {
   return server
 }
 
+/** This takes milliseconds, so it is only called if necessary. */
+const isIPv6 = (address: string) => process.getBuiltinModule('node:net').isIPv6(address)
+
 /** Splits `HOST[:PORT]`, `[IPV6][:PORT]` or an IPv6 address, and normalizes the host. */
 function parseAddress(address: string): {host: string; port: string} | undefined {
-  // isIPv6 compiles a regular expression for milliseconds, so it is only used if necessary.
   const parts =
     address.split(':').length > 2 && isIPv6(address)
       ? {host: address, port: ''}

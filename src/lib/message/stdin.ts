@@ -1,6 +1,5 @@
 import {isUtf8} from 'node:buffer'
 import {fstatSync} from 'node:fs'
-import {addAbortSignal} from 'node:stream'
 import {decodeText, toUtf8} from '../base/decode-text.ts'
 import {CliError, PAYLOAD_HINT} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
@@ -22,6 +21,7 @@ export const readsStdin = (body: string | undefined, forced: boolean | undefined
 export function openStdin(signal?: AbortSignal): Input {
   // Node would treat a folder as empty input.
   if (fstatSync(0).isDirectory()) throw new CliError('stdin is a folder')
+  const {addAbortSignal} = process.getBuiltinModule('node:stream')
   return signal ? addAbortSignal(signal, process.stdin) : process.stdin
 }
 

@@ -14,7 +14,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {decodeText} from '../base/decode-text.ts'
 import {CliError, ExitCode} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
@@ -173,7 +172,7 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
       breakLock(path, other)
     }
 
-    await sleep(2 + Math.random() * 10)
+    await new Promise((resolve) => setTimeout(resolve, 2 + Math.random() * 10))
   }
 }
 

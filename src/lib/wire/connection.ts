@@ -253,6 +253,18 @@ export function sendOperations(connection: NatsConnection, bytes: Uint8Array): v
   if (isLarge) flushPending(protocol)
 }
 
+/** Like `sendOperations`, without waiting for further operations to write with these. */
+export function sendNow(connection: NatsConnection, bytes: Uint8Array): void {
+  const {protocol} = connection as Connection
+  if (!protocol.connected || protocol.outbound.size() > 0) {
+    sendOperations(connection, bytes)
+    return
+  }
+
+  protocol.sent++
+  protocol.transport.send(bytes)
+}
+
 /** Writes what nats.js has collected for the next write. */
 const flushPending = (handler: Handler): void =>
   (handler as unknown as {flushPending(): void}).flushPending()

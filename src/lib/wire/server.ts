@@ -69,3 +69,7 @@ export const requestUrl = (server: Server): string =>
 
 /** The URL for output, without login and query, which may contain a token. */
 export const formatUrl = (server: Server): string => requestUrl(server).replace(/[?#].*$/s, '?***')
+
+/** For hosts that `URL` has normalized. Unlike `net.isIP`, this needs no module. */
+export const isIpAddress = (host: string): boolean =>
+  host.includes(':') || /^\d+\.\d+\.\d+\.\d+$/.test(host)

@@ -1,13 +1,15 @@
-import {connect as connectTcp, isIP, type OnReadOpts, type Socket} from 'node:net'
+import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
 import {version} from '@nats-io/transport-node/package.json'
+import {BunSocket} from './bun-socket.ts'
 import {checkInfo, ServerFault} from './fault.ts'
 import {openTunnel} from './http-proxy.ts'
 import {
   type ConnectStage,
   formatAddress,
+  isIpAddress,
   isWebSocket,
   type ProxyServer,
   type Route,
@@ -52,9 +54,9 @@ export class Transport implements NatsTransport {
   closeError?: Error
   route!: Route
   /** The stream for the protocol: the socket, or the websocket over it. */
-  stream?: Duplex
+  stream?: Duplex | BunSocket
   /** The TCP or TLS socket. */
-  socket?: Socket
+  socket?: Socket | BunSocket
   encrypted = false
   /** OCSP response of the server. */
   staple?: Buffer
@@ -156,24 +158,37 @@ export class Transport implements NatsTransport {
   }
 
   private async open(host: string, port: number): Promise<void> {
-    const {timeout, passed, proxy, server} = this.route
-    const attemptTimeout = Math.max(250, Math.ceil(timeout / 3))
-    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: attemptTimeout}
+    const {passed} = this.route
+    const isAddress = isIpAddress(host)
+    if (this.stage === 'resolve' && isAddress) this.stage = 'connect'
 
-    // The libraries for proxies and websockets read from the socket themselves.
-    const socket = connectTcp(
-      proxy || isWebSocket(server) ? options : {...options, onread: this.reusedBuffer()},
-    )
-
-    if (this.stage === 'resolve') {
-      if (isIP(host)) this.stage = 'connect'
-      else this.noteAddresses(socket)
-    }
-
+    const socket =
+      isAddress && this.prefersBun() ? new BunSocket(host, port) : this.connectWithNode(host, port)
     await this.use(socket, 'connect')
     if (this.stage === 'connect') {
       passed?.('connect', {address: formatAddress({host: socket.remoteAddress!, port})})
     }
+  }
+
+  /** Proxies, websockets and TLS load `node:net` anyway. */
+  private prefersBun(): boolean {
+    const {proxy, server, tls} = this.route
+    return EXECUTABLE === 'bun' && !proxy && !isWebSocket(server) && !tls.required && !tls.first
+  }
+
+  private connectWithNode(host: string, port: number): Socket {
+    const {timeout, proxy, server} = this.route
+    const attemptTimeout = Math.max(250, Math.ceil(timeout / 3))
+    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: attemptTimeout}
+
+    // The libraries for proxies and websockets read from the socket themselves.
+    const {connect} = process.getBuiltinModule('node:net')
+    const socket = connect(
+      proxy || isWebSocket(server) ? options : {...options, onread: this.reusedBuffer()},
+    )
+
+    if (this.stage === 'resolve') this.noteAddresses(socket)
+    return socket
   }
 
   /**
@@ -208,7 +223,7 @@ export class Transport implements NatsTransport {
     this.stage = 'proxy'
     await this.open(proxy.host, proxy.port)
 
-    if (proxy.kind === 'HTTP') await openTunnel(this.socket!, proxy, server)
+    if (proxy.kind === 'HTTP') await openTunnel(this.socket as Socket, proxy, server)
     else await this.openSocks(proxy)
     passed?.('proxy', {address: formatAddress(proxy)})
   }
@@ -220,7 +235,7 @@ export class Transport implements NatsTransport {
       command: 'connect',
       proxy: {host, port, type: 5, userId: user, password},
       destination: {host: server.host, port: server.port},
-      existing_socket: this.socket,
+      existing_socket: this.socket as Socket,
       timeout,
     })
   }
@@ -228,12 +243,13 @@ export class Transport implements NatsTransport {
   private async encrypt(): Promise<void> {
     const {certified, tls, passed} = this.route
     this.stage = 'tls'
-    const servername = isIP(certified) ? undefined : certified
+    const servername = isIpAddress(certified) ? undefined : certified
 
     // Load this only if necessary: it takes a tenth of the start of `nats pub`.
     const {connect: connectTls} = await import('node:tls')
     const options = {...tls.options(), requestOCSP: true}
-    const socket = connectTls({socket: this.socket, host: certified, servername, ...options})
+    const plain = this.socket instanceof BunSocket ? this.socket.toDuplex() : this.socket
+    const socket = connectTls({socket: plain, host: certified, servername, ...options})
     socket.once('OCSPResponse', (staple: Buffer | null) => {
       this.staple = staple ?? undefined
     })
@@ -249,7 +265,7 @@ export class Transport implements NatsTransport {
     this.stage = 'websocket'
     const {createWebSocketStream, WebSocket} = await import('ws')
     const url = requestUrl(this.route.server).replace(/^wss/, 'ws')
-    const web = new WebSocket(url, {createConnection: () => this.socket!})
+    const web = new WebSocket(url, {createConnection: () => this.socket as Socket})
 
     // Create the stream within the event, so that no message is lost.
     web.once('open', () => {
@@ -259,7 +275,7 @@ export class Transport implements NatsTransport {
     this.route.passed?.('websocket', {})
   }
 
-  private use(socket: Socket, event: 'connect' | 'secureConnect'): Promise<void> {
+  private use(socket: Socket | BunSocket, event: 'connect' | 'secureConnect'): Promise<void> {
     this.socket = socket
     this.stream = socket
     return opened(socket, event)
@@ -288,13 +304,13 @@ export class Transport implements NatsTransport {
   }
 
   private listen(): void {
-    const stream = this.stream!
+    const stream: NodeJS.EventEmitter = this.stream!
     let failure: Error | undefined
     stream.on('data', (chunk: Buffer) => this.take(chunk))
     stream.on('error', (error) => {
       failure = error
     })
-    stream.once('end', () => stream.destroy())
+    stream.once('end', () => stream === this.stream && this.disconnect())
 
     // The socket below TLS has these listeners, too, but only the current stream counts.
     stream.once('close', () => stream === this.stream && this.finish(failure))

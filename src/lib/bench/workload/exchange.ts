@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {goDuration} from '../../output/human.ts'
+import {sendNow} from '../../wire/connection.ts'
 import {readDigits, writeDigits} from '../../wire/frames.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import type {Receiver} from '../../wire/receiver.ts'
@@ -194,7 +195,8 @@ export class Exchange implements Receiver<void> {
     const now = clock()
     for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.due(i) : now, now)
     for (let i = from; i < from + due; i += maxWrite) {
-      client.send(dialogue.make(share.first + i, Math.min(maxWrite, from + due - i)))
+      const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
+      sendNow(client.connection, operations)
     }
   }
 

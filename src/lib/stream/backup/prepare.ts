@@ -12,6 +12,7 @@ import {
 } from '../../jetstream/streams.ts'
 import {Progress} from '../../output/progress.ts'
 import {isNewFormat} from './archive/reader.ts'
+import type {CheckedFile} from './archive/source.ts'
 import {checkArchive} from './check-archive.ts'
 import {describeExpiry} from './expiry.ts'
 import {archivePath, type BackupDescription} from './folder.ts'
@@ -28,6 +29,8 @@ export type PlannedRestore = {
   /** The name of the stream in the backup. */
   savedName: string
 }
+
+export type RestorePlan = {folder: string; backup: BackupDescription; file: CheckedFile}
 
 type PrepareOptions = {
   warn(text: string): void
@@ -46,10 +49,11 @@ export async function prepareRestore(
   api: JetStreamApi,
   {folder, backup, savedName}: PlannedRestore,
   {warn, signal, progress: showProgress}: PrepareOptions,
-): Promise<void> {
+): Promise<RestorePlan> {
   const {archive, config} = backup
   const path = archivePath(folder)
-  const {size} = statSync(path)
+  const stats = statSync(path)
+  const {size} = stats
   if (archive && archive.size !== size) {
     throw new CliError(`the archive in ${folder} has ${size} bytes instead of ${archive.size}`)
   }
@@ -76,6 +80,7 @@ export async function prepareRestore(
   const expiry = describeExpiry(backup, expired)
   if (expiry) warn(expiry)
   if (isRenamed) warnAboutCopy(config, savedName, pushConsumers, warn)
+  return {folder, backup, file: {path, stats}}
 }
 
 async function checkServer(api: JetStreamApi, folder: string): Promise<void> {

@@ -1,4 +1,3 @@
-import {type FileHandle, open} from 'node:fs/promises'
 import {CliError, describeError, ExitCode} from '../../base/errors.ts'
 import {minus} from '../../base/integers.ts'
 import {within} from '../../base/timer.ts'
@@ -12,7 +11,9 @@ import type {Text} from '../../output/sanitize.ts'
 import {flush} from '../../output/stdout.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
 import {renderStreamInfo} from '../info.ts'
-import {archivePath, type BackupDescription} from './folder.ts'
+import {ArchiveSource} from './archive/source.ts'
+import type {BackupDescription} from './folder.ts'
+import type {RestorePlan} from './prepare.ts'
 import {undoRestore} from './undo.ts'
 import {startUpload, type Upload} from './upload.ts'
 
@@ -33,17 +34,13 @@ type Reporter = {
 
 /**
  * Restores a stream from a backup (STREAM.RESTORE) and reports the progress. If it fails, the
- * partial stream is removed. Call `prepareRestore` first.
+ * partial stream is removed.
  *
  * @throws ApiError if the server refuses; CliError for a damaged archive (1), a lost connection
  *   (5), no progress for `--timeout` (6), or if a partial stream may remain (9)
  */
-export async function restoreWithProgress(
-  api: JetStreamApi,
-  folder: string,
-  backup: BackupDescription,
-  report: Reporter,
-) {
+export async function restoreWithProgress(api: JetStreamApi, plan: RestorePlan, report: Reporter) {
+  const {backup} = plan
   const {config} = backup
   const started = performance.now()
 
@@ -53,13 +50,12 @@ export async function restoreWithProgress(
     flush()
   }
 
-  const file = await open(archivePath(folder), 'r')
+  const source = await ArchiveSource.open(plan.file)
   let info: StreamInfo
   try {
-    const {size} = await file.stat()
-    info = await transfer(api, {folder, file, size}, backup, {...report, log})
+    info = await transfer(api, plan, source, {...report, log})
   } finally {
-    await file.close()
+    await source.close()
   }
 
   // The Go client rounds to seconds.
@@ -80,11 +76,12 @@ export async function restoreWithProgress(
 
 async function transfer(
   api: JetStreamApi,
-  {folder, file, size}: {folder: string; file: FileHandle; size: number},
-  backup: BackupDescription,
+  {folder, file, backup}: RestorePlan,
+  source: ArchiveSource,
   {log, notice, warn, signal, progress: showProgress, announcement}: Reporter,
 ): Promise<StreamInfo> {
   const {name} = backup.config
+  const {size} = source
   signal.throwIfAborted()
   const upload = startUpload(api, await openUpload(api, backup, announcement))
   const interrupt = () => upload.fail(signal.reason)
@@ -95,9 +92,9 @@ async function transfer(
     signal.throwIfAborted()
     const chunks = upload.chunksOf(size)
     log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
-    notice(`Starting restore of "${name}" from ${archivePath(folder)} using ${chunks} chunks`)
+    notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
     if (showProgress) progress = new Progress(size, 'bytes')
-    await upload.send(file, size, backup.archive, (sent) => progress?.update(sent))
+    await upload.send(source, (sent) => progress?.update(sent))
     progress?.finish()
     if (progress) log(` done! [${progress.summary()}]\n`)
     notice(

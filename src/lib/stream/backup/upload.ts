@@ -1,4 +1,3 @@
-import type {FileHandle} from 'node:fs/promises'
 import {createInbox, type Msg} from '@nats-io/nats-core'
 import {CliError, ExitCode, failure} from '../../base/errors.ts'
 import {isObject} from '../../base/json.ts'
@@ -7,7 +6,7 @@ import {ApiError, type JetStreamApi, type Json, tryJson} from '../../jetstream/a
 import {goDuration} from '../../output/human.ts'
 import {inboxPrefix} from '../../wire/internals.ts'
 import {checkLiveness} from '../../wire/liveness.ts'
-import {type ArchiveMark, ArchiveMeter} from './folder.ts'
+import type {ArchiveSource} from './archive/source.ts'
 
 const CHUNK_BYTES = 512 * 1024
 /** Maximum number of unacknowledged chunks. */
@@ -30,15 +29,9 @@ export type Upload = {
    * Sends the archive. Resolves when the server has all chunks, but does not send the end of the
    * archive.
    *
-   * @param mark the size and digest from the backup, if known
-   * @throws CliError if the archive is truncated or was changed
+   * @throws CliError if the archive was changed
    */
-  send(
-    file: FileHandle,
-    size: number,
-    mark?: ArchiveMark,
-    progress?: (sent: number) => void,
-  ): Promise<void>
+  send(source: ArchiveSource, progress?: (sent: number) => void): Promise<void>
   /** Marks the end of the archive. The result of the restore follows. */
   end(): void
   stop(): void
@@ -125,13 +118,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     closed: lost,
   })
 
-  async function send(
-    file: FileHandle,
-    size: number,
-    mark?: ArchiveMark,
-    progress?: (sent: number) => void,
-  ) {
-    const meter = new ArchiveMeter()
+  async function send(source: ArchiveSource, progress?: (sent: number) => void) {
     timer = setTimeout(() => {
       checkLiveness(connection)
       const message = `the server accepted no data for ${goDuration(timeout)}`
@@ -140,24 +127,21 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
       )
     }, timeout)
 
-    while (meter.size < size && !isStopped) {
+    let sent = 0
+    while (sent < source.size && !isStopped) {
       if (unacknowledged.length === WINDOW) await nextAck()
       const buffer = unused.pop() ?? Buffer.allocUnsafeSlow(chunkSize)
-      const {bytesRead} = await file.read(buffer, 0, buffer.length, meter.size)
-      if (bytesRead === 0 || isStopped) break
+      const chunk = await source.read(buffer, sent)
+      if (chunk.length === 0 || isStopped) break
 
-      const chunk = buffer.subarray(0, bytesRead)
-      meter.update(chunk)
+      sent += chunk.length
       unacknowledged.push(buffer)
       connection.publish(subject, chunk, {reply: inbox})
-      progress?.(meter.size)
+      progress?.(sent)
     }
 
-    const {digest} = meter.end()
-    if (mark && mark.digest !== digest) {
-      throw new CliError('the archive was modified after the backup: its digest differs')
-    }
-
+    source.checkUnchanged()
+    if (sent < source.size) throw new CliError('the archive was not sent completely')
     while (unacknowledged.length > 0) await nextAck()
     stop()
   }

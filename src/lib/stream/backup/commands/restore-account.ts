@@ -54,12 +54,12 @@ export abstract class RestoreAccountCommand extends NatsCommand {
       const path = join(args.directory, folder)
       const saved = readDescription(path)
       const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags})}
-      await prepareRestore(
+      const plan = await prepareRestore(
         api,
         {folder: path, backup, savedName: saved.config.name},
         {warn, signal},
       )
-      return restoreWithProgress(api, path, backup, {log, notice, warn, signal, announcement})
+      return restoreWithProgress(api, plan, {log, notice, warn, signal, announcement})
     }
 
     const report = ({stream, reason}: BackupFailure) =>

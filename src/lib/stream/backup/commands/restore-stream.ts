@@ -54,7 +54,7 @@ export abstract class RestoreStreamCommand extends NatsCommand {
 
     const api = await this.jetstream()
     await checkAbsent(api, config.name)
-    await prepareRestore(
+    const plan = await prepareRestore(
       api,
       {folder, backup, savedName: saved.config.name},
       {warn: this.warn, progress},
@@ -68,7 +68,7 @@ export abstract class RestoreStreamCommand extends NatsCommand {
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    return restoreWithProgress(api, folder, backup, {
+    return restoreWithProgress(api, plan, {
       log,
       notice,
       warn,
