@@ -1,4 +1,5 @@
 import type {ValueType} from '../expression/types.ts'
+import type {Part} from './formats/unedited.ts'
 
 /** Reads and writes bodies in one format. The methods throw an error for a wrong body or value. */
 export type Codec = {
@@ -22,6 +23,8 @@ export type Codec = {
   /** The codec of another type of the same schema, or undefined if the schema has no such type. */
   withType?(name: string): Codec | undefined
   encode(value: unknown): Uint8Array
+  /** The values of a body with their bytes, for formats that have more types than JSON. */
+  split?(body: Buffer): Part
   /**
    * Converts the numbers of JSON for `encode`. By default they are doubles, and bigints above 2^53.
    */

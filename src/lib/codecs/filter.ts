@@ -2,6 +2,7 @@ import {isUtf8} from 'node:buffer'
 import {UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {isoTime} from '../base/units.ts'
+import type {Doubt} from '../expression/assumptions.ts'
 import {Condition} from '../expression/condition.ts'
 import {PRINTED} from '../expression/evaluate.ts'
 import {HEADERS, HeaderFields} from '../expression/headers.ts'
@@ -200,7 +201,9 @@ export class MessageFilter {
   finish(): void {
     const {condition} = this
     const {isStrict, warn} = this.options
-    for (const doubt of condition.observer.listDoubts('message', true)) {
+    const {observer} = condition
+    const doubts: Doubt[] = [...observer.listDoubts('message', true), ...observer.caveats]
+    for (const doubt of doubts) {
       if (!isStrict) {
         warn(condition.toWarning(doubt))
         continue

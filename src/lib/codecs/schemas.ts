@@ -113,7 +113,7 @@ function chooseType(schema: Schema | undefined, {headers}: Addressed): Codec | u
  * @param wanted decides if it has both
  */
 function findFormat(path: string, wanted: FormatName | undefined): 'avro' | 'protobuf' {
-  if (/\.(avsc|json)$/i.test(path)) return 'avro'
+  if (/\.(avsc|avro|json)$/i.test(path)) return 'avro'
   if (!statIfExists(path)?.isDirectory()) return 'protobuf'
   if (wanted === 'avro' || wanted === 'protobuf') return wanted
 

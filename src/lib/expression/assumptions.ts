@@ -30,6 +30,14 @@ export type Claim =
   /** The value is of a type that can be equal to one of these. */
   | {kind: 'comparable'; values: unknown[]}
 
+/** A valid comparison that often does not mean what its author thinks. */
+export type Caveat = {
+  text: string
+  at: number
+  /** It applies only if this field has one of the values that stand for something else. */
+  special?: {tree: Tree; isSpecial(value: unknown): boolean}
+}
+
 /** An assumption that the data has not confirmed. */
 export type Doubt = {
   text: string
@@ -157,9 +165,16 @@ function describeValue(value: unknown): string {
 
 /** Keeps the assumptions of an expression until the data confirms them. */
 export class Observer {
+  /** The caveats that apply to the data so far. */
+  readonly caveats: Caveat[]
   private open: Observation[]
+  private possible: {caveat: Caveat; value: Evaluate}[]
 
-  constructor(assumptions: Assumption[]) {
+  constructor(assumptions: Assumption[], caveats: Caveat[]) {
+    this.caveats = caveats.filter(({special}) => !special)
+    this.possible = caveats.flatMap((caveat) =>
+      caveat.special ? [{caveat, value: compileTree(caveat.special.tree)}] : [],
+    )
     this.open = assumptions.map((assumption) => new Observation(assumption))
   }
 
@@ -170,8 +185,15 @@ export class Observer {
 
   /** @param hasBody false if `decoded` must not be read */
   observe(scope: Scope, hasBody = true): void {
+    if (hasBody && this.possible.length > 0) this.findCaveats(scope)
     if (this.open.length === 0) return
     this.open = this.open.filter((one) => (one.needsBody && !hasBody) || !one.isConfirmedBy(scope))
+  }
+
+  private findCaveats(scope: Scope): void {
+    const found = this.possible.filter(({caveat, value}) => caveat.special?.isSpecial(value(scope)))
+    this.caveats.push(...found.map(({caveat}) => caveat))
+    this.possible = this.possible.filter((one) => !found.includes(one))
   }
 
   /**

@@ -1,3 +1,4 @@
+import {noteBareNumber} from './caveats.ts'
 import {toDuration} from './check-comparison.ts'
 import {
   type Binary,
@@ -87,6 +88,7 @@ function checkTimeSum(context: CheckContext, tree: Binary, left: Checked, right:
     )
   }
 
+  noteBareNumber(context, right, left)
   const isDifference =
     operator === '-' && (isTime || hasFormat(right.type, 'time')) && !isDuration(right)
   if (isDifference) return combine(tree, [left, right], DURATION)

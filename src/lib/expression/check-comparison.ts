@@ -1,4 +1,5 @@
 import {parseNanoseconds} from '../base/units.ts'
+import {noteBareNumber, noteSpecialValue} from './caveats.ts'
 import {
   assume,
   type CheckContext,
@@ -64,6 +65,8 @@ export function checkOrder(
     }
     needKind(context, operand, operator, ['number', 'text'])
   }
+  noteSpecialValue(context, left, right)
+  noteSpecialValue(context, right, left)
   return convertPair(context, left, right)
 }
 
@@ -114,6 +117,8 @@ function convert(context: CheckContext, operand: Checked, other: Checked): Check
   if (lacksUnit && hasFormat(other.type, 'duration') && isOnly(other.type, 'text')) {
     throw incomparable(context, other, operand, `write a unit, such as "${constant}s"`)
   }
+  noteBareNumber(context, operand, other)
+
   const number = typeof constant === 'string' ? parseNumber(constant) : undefined
   if (number !== undefined && isNumberType(other.type)) {
     return {tree: {type: 'value', value: number, at: operand.tree.at}, type: NUMBER}

@@ -1,5 +1,5 @@
 import type {UsageError} from '../base/errors.ts'
-import type {Assumption, Claim} from './assumptions.ts'
+import type {Assumption, Caveat, Claim} from './assumptions.ts'
 import {faultAt, formatTree, type Tree} from './parse.ts'
 import {describeType, hasKind, mayBe, type ValueType} from './types.ts'
 
@@ -17,6 +17,7 @@ export type CheckContext = {
   lists: Checked[]
   /** Collects what only the data can show. */
   assumptions: Assumption[]
+  caveats: Caveat[]
 }
 
 export const fault = (

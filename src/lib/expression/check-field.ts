@@ -32,13 +32,18 @@ export function checkName(context: CheckContext, tree: Tree & {type: 'name'}): C
       context,
       tree,
       '# and .field need a function of a list',
-      'for example: any(list, .field > 5)',
+      suggestParent(context, tree) ?? 'for example: any(list, .field > 5)',
     )
   }
 
   const type = findFieldType(root, name)
   if (!type && !isOpen(root)) {
-    throw fault(context, tree, `unknown name ${name}`, suggestName(context, name))
+    throw fault(
+      context,
+      tree,
+      `unknown name ${name}`,
+      suggestBrackets(context, tree) ?? suggestName(context, name),
+    )
   }
 
   if (!type || type.kind === 'nil') {
@@ -55,14 +60,37 @@ export function checkName(context: CheckContext, tree: Tree & {type: 'name'}): C
   return {tree: {...tree, fallback: type?.fallback}, type: type ?? ANY}
 }
 
+/** `.status`, as in jq. */
+function suggestParent(context: CheckContext, {at}: Tree): string | undefined {
+  const [, name] = /^\.(\w+)/.exec(context.source.slice(at)) ?? []
+  if (!name) return undefined
+
+  const fields = listFields(context.root)
+  if (fields.includes(name)) return `did you mean ${name}?`
+  const parent = findParent(context.root, name) ?? (fields.includes('data') ? 'decoded' : undefined)
+  return parent && `did you mean ${parent}.${name}?`
+}
+
+/** In `headers.Nats-Msg-Id`, the hyphens are subtractions. */
+function suggestBrackets({source}: CheckContext, {at}: Tree): string | undefined {
+  for (const {index, 0: whole, 1: object, 2: key} of source.matchAll(/(\w+)\.(\w+(?:-\w+)+)/g)) {
+    if (index < at && at < index + whole.length) return `write ${object}["${key}"]`
+  }
+  return undefined
+}
+
+const hasField = (type: ValueType | undefined, name: string): boolean =>
+  type !== undefined && listFields(type).includes(name)
+
+const findParent = (root: ValueType, name: string): string | undefined =>
+  listFields(root).find((field) => hasField(findFieldType(root, field), name))
+
 /** A name is often a field whose object was left out. */
 function suggestName({root, lists}: CheckContext, name: string): string | undefined {
-  const hasField = (type: ValueType | undefined) =>
-    type !== undefined && listFields(type).includes(name)
   const list = lists.at(-1)
-  if (list && hasField(findEntryType(list.type))) return `did you mean .${name}?`
+  if (list && hasField(findEntryType(list.type), name)) return `did you mean .${name}?`
 
-  const parent = listFields(root).find((field) => hasField(findFieldType(root, field)))
+  const parent = findParent(root, name)
   return parent ? `did you mean ${parent}.${name}?` : suggest(name, listFields(root))
 }
 

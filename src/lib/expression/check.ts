@@ -1,4 +1,4 @@
-import type {Assumption} from './assumptions.ts'
+import type {Assumption, Caveat} from './assumptions.ts'
 import {checkArithmetic, checkNumber} from './check-arithmetic.ts'
 import {assumeComparable, checkEquality, checkOrder} from './check-comparison.ts'
 import {
@@ -14,6 +14,7 @@ import {
   withoutDefault,
 } from './check-context.ts'
 import {checkMember, checkName} from './check-field.ts'
+import {refuseWildcards} from './check-wildcards.ts'
 import {FUNCTIONS} from './functions.ts'
 import {isNumeric, negate} from './numbers.ts'
 import {formatTree, type Tree} from './parse.ts'
@@ -44,8 +45,8 @@ export function checkFilter(
   source: string,
   tree: Tree,
   root: ValueType,
-): {tree: Tree; assumptions: Assumption[]} {
-  const context: CheckContext = {source, root, lists: [], assumptions: []}
+): {tree: Tree; assumptions: Assumption[]; caveats: Caveat[]} {
+  const context: CheckContext = {source, root, lists: [], assumptions: [], caveats: []}
   const checked = check(context, tree)
   if (!mayBe(checked.type, 'boolean')) {
     throw fault(
@@ -56,7 +57,7 @@ export function checkFilter(
     )
   }
 
-  return {tree: checked.tree, assumptions: context.assumptions}
+  return {tree: checked.tree, assumptions: context.assumptions, caveats: context.caveats}
 }
 
 function check(context: CheckContext, tree: Tree): Checked {
@@ -148,6 +149,8 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
   switch (operator) {
     case '==':
     case '!=':
+      refuseWildcards(context, operator, left, right)
+      refuseWildcards(context, operator, right, left)
       assumeComparable(context, left, [right])
       assumeComparable(context, right, [left])
       return combine(
@@ -168,6 +171,7 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
     case 'startsWith':
     case 'endsWith':
     case 'matches':
+      refuseWildcards(context, operator, left, right)
       return combine(tree, [asPrinted(left), right], BOOLEAN)
     default:
       return checkArithmetic(context, tree, left, right)
@@ -182,6 +186,7 @@ function prepareForNil(operand: Checked, others: Checked[]): Checked {
 /** Checks `value in [a, b]` like a comparison with each item. */
 function checkInList(context: CheckContext, tree: Binary, value: Checked, trees: Tree[]): Checked {
   const items = trees.map((item) => check(context, item))
+  for (const item of items) refuseWildcards(context, 'in', value, item)
   assumeComparable(context, value, items)
 
   const left = prepareForNil(value, items)
@@ -250,6 +255,7 @@ function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked 
   const [first] = args
   if (first && called.takes) needKind(context, first, name, called.takes)
 
+  if (isPlain) called.checkConstants?.(...args.map(readConstant))
   if (first && !isPlain) {
     const inner = {...context, lists: [...context.lists, first]}
     const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}

@@ -25,9 +25,9 @@ export class Condition {
     this.source = source
     this.flag = flag
     try {
-      const {tree, assumptions} = checkFilter(source, parseExpression(source), names)
+      const {tree, assumptions, caveats} = checkFilter(source, parseExpression(source), names)
       this.evaluate = compileTree(tree)
-      this.observer = new Observer(assumptions)
+      this.observer = new Observer(assumptions, caveats)
     } catch (error) {
       throw this.addFlag(error)
     }
@@ -70,7 +70,7 @@ export class Condition {
     // is probably wrong.
     const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
-    for (const doubt of doubts) warn(this.toWarning(doubt))
+    for (const doubt of [...doubts, ...this.observer.caveats]) warn(this.toWarning(doubt))
   }
 
   private addFlag(error: unknown): unknown {

@@ -1,5 +1,6 @@
 import {toInteger} from '../base/integers.ts'
 import {isoTime, parseNanoseconds} from '../base/units.ts'
+import {checkSubject, covers, refusePartialWildcards} from '../message/subject.ts'
 import {compare} from './compare.ts'
 import {HeaderValues} from './headers.ts'
 import {add, isNumeric, type Numeric, negate, toBigInt} from './numbers.ts'
@@ -36,7 +37,11 @@ type Signature = {
   result: ValueType | ((args: ValueType[]) => ValueType)
 }
 
-type PlainFunction = Signature & {apply(...values: unknown[]): unknown}
+type PlainFunction = Signature & {
+  apply(...values: unknown[]): unknown
+  /** Checks the arguments before anything is read. Those that are no constants are undefined. */
+  checkConstants?(...values: unknown[]): void
+}
 
 /** A function of a list and an expression, in which `#` is the current entry. */
 type ListFunction = Signature & {
@@ -133,6 +138,18 @@ function sum(entries: unknown[], evaluate: (entry: unknown) => unknown): Numeric
   return entries.reduce<Numeric>((total, entry) => add(total, toNumber(evaluate(entry) ?? 0)), 0)
 }
 
+const subjectMatches: PlainFunction = {
+  arity: [2, 2],
+  takes: ['text'],
+  result: BOOLEAN,
+  apply: (subject, pattern) => Boolean(subject) && covers(toText(pattern), toText(subject)),
+  checkConstants(_, pattern) {
+    if (typeof pattern !== 'string') return
+    checkSubject(pattern, 'subjectMatches:', {wildcards: true})
+    refusePartialWildcards(pattern, 'subjectMatches:')
+  },
+}
+
 /** The functions of expressions. They throw a UsageError for values that they cannot use. */
 export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
   Object.entries({
@@ -145,6 +162,7 @@ export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
       result: TEXTS,
       apply: (text, separator) => toText(text).split(toText(separator)),
     },
+    subjectMatches,
     string: {arity: [1, 1], result: TEXT_OR_NUMBER, apply: toText},
     abs: convertNumber((value) => (Number(value) < 0 ? negate(value) : value)),
     int: convertNumber(truncate),

@@ -72,9 +72,17 @@ export function parseExpression(source: string): Tree {
     return true
   }
 
-  const fail = (token: Token) => faultAt(source, token.at, `unexpected ${token.text}`)
+  const fail = (token: Token) =>
+    faultAt(source, token.at, `unexpected ${token.text}`, respell(token.text))
   const expect = (text: string) => {
-    if (!takes(text)) throw faultAt(source, peek().at, `expected ${text} but got ${peek().text}`)
+    if (!takes(text)) {
+      throw faultAt(
+        source,
+        peek().at,
+        `expected ${text} but got ${peek().text}`,
+        respell(peek().text),
+      )
+    }
   }
 
   function choice(): Tree {
@@ -175,6 +183,32 @@ export function parseExpression(source: string): Tree {
   return tree
 }
 
+const REGULAR_EXPRESSION = 'matches with a regular expression, or startsWith'
+
+/** What to write for the words of SQL, jq and shells. */
+const SPELLINGS = new Map(
+  Object.entries({
+    '=': '== or != to compare',
+    '>': '!= for "not equal"',
+    '&': 'and',
+    '|': 'or',
+    '~': REGULAR_EXPRESSION,
+    like: REGULAR_EXPRESSION,
+    ilike: REGULAR_EXPRESSION,
+    is: '== nil or != nil',
+    between: 'in with a range: size in 1..100',
+    eq: '==',
+    ne: '!=',
+  }),
+)
+
+function respell(word: string): string | undefined {
+  const lower = word.toLowerCase()
+  const operator = [...STRENGTH.keys(), 'not'].find((known) => known.toLowerCase() === lower)
+  const spelling = SPELLINGS.get(lower) ?? (operator === word ? undefined : operator)
+  return spelling && `write ${spelling}`
+}
+
 type Token = {
   kind: 'number' | 'string' | 'name' | 'operator' | 'end'
   text: string
@@ -209,7 +243,7 @@ function match(source: string, at: number): [Token['kind'] | 'space', text: stri
     const text = pattern.exec(source)?.[0]
     if (text) return [kind, text]
   }
-  throw faultAt(source, at, `cannot read ${JSON.stringify(source[at])}`)
+  throw faultAt(source, at, `cannot read ${JSON.stringify(source[at])}`, respell(source[at]!))
 }
 
 const ESCAPES: Record<string, string> = {n: '\n', r: '\r', t: '\t', 0: '\0'}

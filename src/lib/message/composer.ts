@@ -238,5 +238,5 @@ function encodeRecordBody(
   if (!encoder.hasFormat) {
     throw new CliError('"decoded" needs a format in --encode', {hint: 'for example json,gzip'})
   }
-  return encoder.encode(Buffer.from(toJson(readDecoded(json))), subject, headers)
+  return encoder.encode(Buffer.from(toJson(readDecoded(json))), subject, headers, data)
 }

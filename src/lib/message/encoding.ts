@@ -6,8 +6,11 @@ export interface BodyEncoder {
   readonly headers: HeaderList
   /** False if it only compresses. */
   readonly hasFormat: boolean
-  /** @param headers those of the message, which can select its schema */
-  encode(body: Uint8Array, subject: string, headers?: HeaderList): Uint8Array
+  /**
+   * @param headers those of the message, which can select its schema
+   * @param original the body that the JSON was decoded from, before it was edited
+   */
+  encode(body: Uint8Array, subject: string, headers?: HeaderList, original?: Uint8Array): Uint8Array
 }
 
 export const schemaFlags = {

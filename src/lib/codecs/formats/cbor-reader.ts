@@ -42,7 +42,7 @@ export class CborReader extends BodyReader {
     return value
   }
 
-  private readValue(): unknown {
+  protected readValue(): unknown {
     const head = this.readByte()
     switch (head >> 5) {
       case UNSIGNED:

@@ -16,7 +16,7 @@ export class MsgpackReader extends BodyReader {
     return value
   }
 
-  private readValue(): unknown {
+  protected readValue(): unknown {
     const head = this.readByte()
     if (head < 0x80) return head
     if (head < 0x90) return this.readMap(head - 0x80)

@@ -4,12 +4,30 @@ import type {Codec} from '../codec.ts'
 import {MAX_DEPTH} from '../limits.ts'
 import {Decimal} from './decimal.ts'
 import {MsgpackReader} from './msgpack-reader.ts'
+import {PartRecorder} from './unedited.ts'
 
 const MIN_INT64 = -(2n ** 63n)
+
+class PartReader extends MsgpackReader {
+  readonly recorder = new PartRecorder()
+
+  protected override readValue(): unknown {
+    const start = this.at
+    return this.recorder.record(() => ({
+      value: super.readValue(),
+      bytes: this.body.subarray(start, this.at),
+    }))
+  }
+}
 
 export const msgpack: Codec = {
   name: 'msgpack',
   decode: (body, note) => new MsgpackReader(body, note).readBody(),
+  split(body) {
+    const reader = new PartReader(body)
+    reader.readBody()
+    return reader.recorder.root
+  },
   // The library counts the innermost value as a level.
   encode: (value) => encode(convertNumbers(value), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
 }

@@ -185,7 +185,7 @@ function isFolder(path: string): boolean {
   }
 }
 
-const isSchemaFile = (path: string) => /\.(avsc|json)$/i.test(path) && !isFolder(path)
+const isSchemaFile = (path: string) => /\.(avsc|avro|json)$/i.test(path) && !isFolder(path)
 
 /** Leaves out hidden folders, packages of npm, and folders that cannot be read. */
 function listFiles(folder: string, isRecursive: boolean): string[] {

@@ -133,9 +133,16 @@ function explainMissingType(typeName: string, field: string, file: ProtoFile): E
     likely.length > 1 ? `the imports ${listFirst(likely)} were` : `the import ${likely[0]} was`
   return new UsageError(
     `${needs}, but ${imports} not found`,
-    'add the folder with --import-path, or use a descriptor set with all imports: ' +
+    `${suggestFolder(likely[0]!)}, or use a descriptor set with all imports: ` +
       '`buf build -o schema.binpb` or `protoc --include_imports -o schema.binpb`',
   )
+}
+
+/** No folder has the prefix of a Go module, as in `github.com/acme/shop/order.proto`. */
+function suggestFolder(target: string): string {
+  const [, parent, module] = /^([\w-]+(?:\.[\w-]+)+\/[^/]+)\/([^/]+)\//.exec(target) ?? []
+  if (!parent) return 'add the folder with --import-path'
+  return `link the folder of the Go module with \`mkdir -p imports/${parent} && ln -s "$PWD" imports/${parent}/${module}\` and add --import-path imports`
 }
 
 /** By convention, google.type.Money is in the folder google/type, and often in money.proto. */
