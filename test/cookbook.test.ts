@@ -19,7 +19,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   await nats(['context', 'add', 'new', '--server', other.url], {home})
 
   await prod.nats.each([
-    'stream add ORDERS --subjects orders.> --defaults',
+    'stream add ORDERS --subjects orders.> --max-age 7d --max-msgs 500 --defaults',
     'pub orders.new hello --count 3 --jetstream -q',
     'consumer add ORDERS BILLING --pull --defaults --max-deliver 1',
     'stream add TEST_1 --subjects test --defaults',
@@ -38,7 +38,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 6'; do sleep 0.1; done`
   const lines = recipes.flatMap((line) => {
     if (line.includes('dead-letters setup')) return [line, fail]
-    return line.includes('stream add SALES') ? [line, copied] : [line]
+    return line.includes('stream copy ORDERS SALES') ? [line, copied] : [line]
   })
 
   const output = await typeInto(lines, {
@@ -58,6 +58,13 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
   expect(await messages(other, 'COPY')).toBe(3)
   // Six copied, and three recovered from the backup.
   expect(await messages(prod, 'SALES')).toBe(9)
+  const configOf = async (server: typeof prod, stream: string) =>
+    (await server.nats.json(`stream info ${stream}`)).config
+  // The restored and the renamed stream have the settings of the original.
+  const original = await configOf(other, 'ORDERS')
+  expect(original).toMatchObject({max_age: 7 * 86_400e9, max_msgs: 500})
+  expect(await configOf(prod, 'SALES')).toEqual({...original, name: 'SALES'})
+  expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(9))
   expect(await messages(prod, 'SALES_COPY')).toBe(6)
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect((await prod.nats('kv get SETTINGS password --raw')).stdout).toBe('secret')

@@ -107,7 +107,7 @@ describe('the program files that a command loads', () => {
     ['consumer state ORDERS C', 62, 495],
     ['stream ls', 65, 540],
     ['stream report', 71, 565],
-    ['consumer ls ORDERS', 69, 550],
+    ['consumer ls ORDERS', 70, 570],
     ['consumer report ORDERS', 71, 560],
     ['account info', 62, 495],
     // Without the workloads of other kinds of benchmarks.

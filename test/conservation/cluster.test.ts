@@ -6,7 +6,12 @@ import {checkConservation} from './run.ts'
 
 test('in a cluster, no command deletes a message without saying so', async () => {
   const lines = LINES.filter(({command}) => command.id === 'stream:cluster:peer-remove')
-  const runs = await checkConservation({isCluster: true, lines, sample: 2})
+  const runs = await checkConservation({
+    isCluster: true,
+    lines,
+    sample: 2,
+    pairs: [['a work queue with waiting jobs', /^nats consumer edit .*--filter/]],
+  })
 
   expect(runs.filter(({lost}) => lost > 0).map(({line}) => line)).toContain(lines[0])
 })

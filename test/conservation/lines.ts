@@ -89,6 +89,8 @@ const VARIANTS = [
   '--source ORDERS --subjects new',
   '--mirror JOBS',
   '--filter orders.eu',
+  '--filter "orders.>"',
+  '--allow-msg-ttl',
   '--ephemeral --inactive-threshold 100ms --wait 50ms',
   '--sequence 8',
   '--keep 2',

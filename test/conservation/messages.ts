@@ -66,6 +66,20 @@ export async function settle({api}: Client): Promise<void> {
   })
 }
 
+/** A server deletes some messages only when a consumer gets a new leader. */
+export async function changeLeaders({api}: Client): Promise<void> {
+  const readGroup = async () =>
+    (await api('CONSUMER.INFO.ORDERS.DISPATCH').catch(() => {}))?.cluster
+  const before = await readGroup()
+  if (!before?.replicas?.length) return
+
+  await api('CONSUMER.LEADER.STEPDOWN.ORDERS.DISPATCH')
+  await until(async () => {
+    const {leader, leader_since: since} = (await readGroup()) ?? {}
+    return Boolean(leader) && since !== before.leader_since
+  })
+}
+
 /** What a stream has lost, and how many messages it has received. */
 export type Difference = {stream: string; lost: Stored[]; received: number}
 

@@ -11,7 +11,16 @@ const isUsageError = ({result, requests}: Run) =>
   !/needs a terminal|at a terminal/.test(result.stderr)
 
 test('no command deletes a message without saying so, and reading commands change nothing', async () => {
-  const runs = await checkConservation({lines: LINES, sample: 6})
+  const runs = await checkConservation({
+    lines: LINES,
+    sample: 6,
+    pairs: [
+      [
+        'an interest stream with unwanted messages',
+        /^nats (consumer (edit|reset|rm)|bench js fetch)/,
+      ],
+    ],
+  })
 
   // The lines must be good enough to show a fault: add values or flags to lines.ts if a command is
   // listed here.

@@ -13,7 +13,14 @@ import {startCluster, startServer, type TestServer} from '../support/servers/ser
 import {SYSTEM} from '../support/servers/system.ts'
 import type {ServerVersion} from '../support/servers/versions.ts'
 import {findImpact, LINES, type Line, writeFiles} from './lines.ts'
-import {compare, countAnnounced, type Snapshot, settle, takeSnapshot} from './messages.ts'
+import {
+  changeLeaders,
+  compare,
+  countAnnounced,
+  type Snapshot,
+  settle,
+  takeSnapshot,
+} from './messages.ts'
 import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
 // Runs command lines on streams of every shape, and compares the stored messages before and after.
@@ -70,6 +77,8 @@ type Options = {
   lines: Line[]
   /** How many lines that use streams to run on each other shape. */
   sample: number
+  /** Lines that run on a certain shape, besides these. */
+  pairs?: [shape: string, line: RegExp][]
 }
 
 /** Runs the lines, and expects that none of them breaks a rule. */
@@ -110,7 +119,7 @@ async function removeStreams({client}: World): Promise<void> {
   await client.nc.close()
 }
 
-function selectCases({version, isCluster, lines, sample}: Options): Case[] {
+function selectCases({version, isCluster, lines, sample, pairs = []}: Options): Case[] {
   const {below} = generator(lines.length + sample)
   const candidates = LINES.filter(usesStreams)
   const cases = lines.map((line) => ({line, shape: FULL_INTEREST, replicas: 1}))
@@ -119,7 +128,11 @@ function selectCases({version, isCluster, lines, sample}: Options): Case[] {
     const chosen = IS_COMPLETE
       ? candidates
       : Array.from({length: sample}, () => candidates[below(candidates.length)]!)
-    cases.push(...chosen.map((line) => ({line, shape, replicas: isCluster ? 3 : 1})))
+    const patterns = pairs.filter(([name]) => name === shape.name).map(([, pattern]) => pattern)
+    const paired = candidates.filter(({text}) => patterns.some((pattern) => pattern.test(text)))
+    cases.push(
+      ...[...chosen, ...paired].map((line) => ({line, shape, replicas: isCluster ? 3 : 1})),
+    )
   }
 
   return cases
@@ -241,6 +254,7 @@ async function interruptWhenIdle(running: Running, sent: Buffer[]): Promise<void
 
 async function findFaults({client, before, runs}: World): Promise<string[]> {
   await settle(client)
+  if (runs.at(-1)!.replicas > 1) await changeLeaders(client)
   const after = await takeSnapshot(client)
   const last = runs.at(-1)!
   const where = `on ${last.shape.name} with ${last.replicas} replicas`

@@ -10,8 +10,12 @@ export type Shape = {
   config: object
   /** Of the stream COPY, if there is one. */
   copy?: object
+  /** Of the consumer DISPATCH. */
+  filter?: string
   /** Revisions that the bucket keeps of a key. The key `app.theme` was set three times. */
   history?: number
+  /** Whether ORDERS gets retention `interest` at the end, and DISPATCH reads only `orders.new`. */
+  hasUnwanted?: boolean
   /** The oldest server that has it. */
   since?: '2.10'
 }
@@ -31,6 +35,8 @@ export const SHAPES: Shape[] = [
   {name: 'a stream with a limit per subject', config: {max_msgs_per_subject: 5}},
   {name: 'a full stream that discards new messages', config: {max_msgs: 10, discard: 'new'}},
   {name: 'an interest stream', config: {retention: 'interest'}},
+  {name: 'an interest stream with unwanted messages', config: {}, hasUnwanted: true, since: '2.10'},
+  {name: 'a work queue with waiting jobs', config: {retention: 'workqueue'}, filter: 'orders.new'},
   {name: 'a work queue', config: {retention: 'workqueue'}},
   {name: 'a full work queue', config: {retention: 'workqueue', max_msgs: 10}},
   {name: 'a stream with a full mirror', config: {}, copy: {mirror: {name: 'ORDERS'}, max_msgs: 10}},
@@ -67,7 +73,7 @@ export async function createShape(client: Client, shape: Shape, replicas: number
 
 async function createOrders(
   client: Client,
-  {config, copy}: Shape,
+  {config, copy, hasUnwanted, filter = hasUnwanted ? 'orders.new' : undefined}: Shape,
   replicas: number,
 ): Promise<void> {
   const {api, createStream, store} = client
@@ -84,6 +90,7 @@ async function createOrders(
     ack_policy: 'explicit',
     max_deliver: 1,
     ack_wait: HOUR,
+    filter_subject: filter,
   }
   await api('CONSUMER.CREATE.ORDERS.DISPATCH', {stream_name: 'ORDERS', config: consumer})
 
@@ -100,6 +107,10 @@ async function createOrders(
     })),
   )
   await giveUp(client)
+  if (hasUnwanted) {
+    const current = (await api('STREAM.INFO.ORDERS')).config
+    await api('STREAM.UPDATE.ORDERS', {...current, retention: 'interest'})
+  }
 
   if (!copy) return
   await createStream('COPY', {subjects: undefined, ...copy})

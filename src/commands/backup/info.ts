@@ -1,5 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples, Flags} from '../../lib/flags/flags.ts'
+import {listAccountStreams} from '../../lib/stream/backup/folder.ts'
+import {readEachBackup} from '../../lib/stream/backup/inspect/account.ts'
 import {readContents} from '../../lib/stream/backup/inspect/contents.ts'
 import {renderContents, renderSubjects} from '../../lib/stream/backup/inspect/render.ts'
 import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
@@ -13,7 +15,10 @@ export default class BackupInfo extends NatsCommand {
 The backup must be from nats-server 2.15 or later.`
   static override examples = examples('orders-backup', 'orders-backup --subjects --json')
   static override args = {
-    directory: Args.string({description: 'Folder with the backup', required: true}),
+    directory: Args.string({
+      description: 'Folder with the backup of a stream or an account',
+      required: true,
+    }),
   }
   static override flags = {
     subjects: Flags.boolean({summary: 'List the subjects with their numbers of messages'}),
@@ -22,7 +27,14 @@ The backup must be from nats-server 2.15 or later.`
 
   async run() {
     const {args, flags} = await this.parse(BackupInfo)
-    const backup = new StoredBackup(args.directory, {
+    const read = (folder: string) => this.show(folder, flags)
+    const streams = listAccountStreams(args.directory)
+    if (streams.length === 0) return read(args.directory)
+    return readEachBackup(args.directory, streams, read, this.warn)
+  }
+
+  private async show(folder: string, flags: {subjects?: boolean; progress: boolean}) {
+    const backup = new StoredBackup(folder, {
       progress: flags.progress,
       log: (text) => this.log(text),
       signal: this.interrupt,
@@ -32,7 +44,7 @@ The backup must be from nats-server 2.15 or later.`
     const contents = await readContents(backup, {withSubjects: flags.subjects})
 
     const {config, subjects} = contents
-    this.log(renderContents(args.directory, contents))
+    this.log(renderContents(folder, contents))
     if (subjects && contents.messages > 0) {
       this.log()
       this.log(() => renderSubjects(config.name, subjects))

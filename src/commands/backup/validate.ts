@@ -1,5 +1,7 @@
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, examples} from '../../lib/flags/flags.ts'
+import {listAccountStreams} from '../../lib/stream/backup/folder.ts'
+import {readEachBackup} from '../../lib/stream/backup/inspect/account.ts'
 import {readContents} from '../../lib/stream/backup/inspect/contents.ts'
 import {progressFlag, StoredBackup} from '../../lib/stream/backup/inspect/stored.ts'
 
@@ -12,7 +14,10 @@ export default class BackupValidate extends NatsCommand {
 The backup must be from nats-server 2.15 or later.`
   static override examples = examples('orders-backup')
   static override args = {
-    directory: Args.string({description: 'Folder with the backup', required: true}),
+    directory: Args.string({
+      description: 'Folder with the backup of a stream or an account',
+      required: true,
+    }),
   }
   static override flags = {progress: progressFlag}
 
@@ -21,8 +26,15 @@ The backup must be from nats-server 2.15 or later.`
     const {args, flags} = await this.parse(BackupValidate)
     // The exit code is the result, also if the reader of stdout exits.
     this.finishChanges()
-    const backup = new StoredBackup(args.directory, {
-      progress: flags.progress,
+    const read = (folder: string) => this.validate(folder, flags.progress)
+    const streams = listAccountStreams(args.directory)
+    if (streams.length === 0) return read(args.directory)
+    return readEachBackup(args.directory, streams, read, this.warn)
+  }
+
+  private async validate(folder: string, progress: boolean) {
+    const backup = new StoredBackup(folder, {
+      progress,
       log: (text) => this.log(text),
       signal: this.interrupt,
     })

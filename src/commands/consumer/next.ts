@@ -3,6 +3,7 @@ import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {Args, count, duration, examples, Flags} from '../../lib/flags/flags.ts'
 import type {Acknowledgement} from '../../lib/jetstream/consume/acknowledger.ts'
+import {warnIfDeliveryDeletes} from '../../lib/jetstream/consume/no-ack.ts'
 import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all} from '../../lib/jetstream/pick.ts'
 import {OutputStream} from '../../lib/output/stream.ts'
@@ -89,6 +90,7 @@ ${COMMAND_HELP}`
       )
     }
 
+    if (flags.ack === false) await warnIfDeliveryDeletes(api, info, this.warn)
     const output = new OutputStream()
     try {
       await printMessages(api, info, output, {

@@ -1,11 +1,15 @@
+import {type Integer, minus} from '../../lib/base/integers.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {renderConsumerState} from '../../lib/consumer/info.ts'
 import {confirmation, examples, sequence} from '../../lib/flags/flags.ts'
+import {ifPermitted, type JetStreamApi} from '../../lib/jetstream/api.ts'
 import {pickBoth} from '../../lib/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {resetConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {checkFeatures} from '../../lib/jetstream/requirements.ts'
+import {streamInfo} from '../../lib/jetstream/streams.ts'
+import {counted} from '../../lib/output/human.ts'
 
 export default class ConsumerReset extends NatsCommand {
   readonly impact = 'deletes'
@@ -42,11 +46,20 @@ export default class ConsumerReset extends NatsCommand {
       sequence: flags.sequence,
     } as const
     const forecasts = [await forecastLoss(api, title, reset)]
+    if (flags.sequence) await this.warnOfSkipped(api, title, stream, flags.sequence)
     const announcement = await this.confirmChange({effect: `reset the ${title}`, forecasts}, flags)
 
     const info = await resetConsumer(api, reset, announcement)
 
     this.log(renderConsumerState(info))
     return info
+  }
+
+  private async warnOfSkipped(api: JetStreamApi, title: string, stream: string, next: Integer) {
+    const last = (await ifPermitted(streamInfo(api, stream)))?.state.last_seq
+    if (last === undefined || minus(next, last) <= 1) return
+
+    const skipped = counted(minus(minus(next, last), 1), 'new message')
+    this.warn(`WARNING: ${title}: the last sequence is ${last}, so it will skip ${skipped}`)
   }
 }

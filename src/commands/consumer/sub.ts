@@ -1,6 +1,7 @@
 import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/codecs/flags.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {emptyIsNone, examples, Flags} from '../../lib/flags/flags.ts'
+import {warnIfDeliveryDeletes} from '../../lib/jetstream/consume/no-ack.ts'
 import {isPush, pickConsumerInfo} from '../../lib/jetstream/consumers.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
 import {goDuration} from '../../lib/output/human.ts'
@@ -63,6 +64,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
       warn: this.warn,
     }
 
+    if (!flags.ack) await warnIfDeliveryDeletes(api, info, this.warn)
     const output = new OutputStream()
     try {
       if (!isPush(info.config)) return await printMessages(api, info, output, options)

@@ -42,8 +42,9 @@ export function dropEmpty(values: Record<string, unknown>, flags: Declared): voi
 export const namesOfGiven = (raw: Token[]): Set<string> =>
   new Set(raw.flatMap(({type, flag}) => (type === 'flag' && flag ? [flag] : [])))
 
+/** The hint must not suggest to omit it: many commands then delete more. */
 const emptyValue = (name: string): UsageError =>
-  new UsageError(`${name} is empty`, 'give it a value or omit it; an unset shell variable is empty')
+  new UsageError(`${name} is empty`, 'give it a value; an unset shell variable is empty')
 
 /** The name of a flag or of its negation: `ack`, `no-ack`. */
 type Name<F> = (keyof F & string) | `no-${keyof F & string}`

@@ -202,3 +202,9 @@ export type ConsumerConfig = {
 }
 
 export const isPush = ({deliver_subject}: ConsumerConfig): boolean => Boolean(deliver_subject)
+
+/** The subjects that a consumer selects; `>` without a filter. */
+export function listFilters({filter_subject: one, filter_subjects: several}: ConsumerConfig) {
+  if (one) return [one]
+  return several?.length ? several : ['>']
+}

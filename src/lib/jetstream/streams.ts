@@ -217,6 +217,9 @@ export async function listReachableStreams(
   return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
 }
 
+/** The maximum number of subjects whose messages are counted for a forecast. */
+export const MAX_SUBJECTS = 100_000
+
 export type Subject = {name: string; messages: Integer}
 
 /**

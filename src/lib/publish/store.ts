@@ -91,7 +91,8 @@ class StoreRun {
   private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
   private readonly stop = new AbortController()
-  private stored = 0
+  private acknowledged = 0
+  /** Acknowledged messages that the stream discarded because of their id. */
   private duplicates = 0
   /** Messages that were stored although an earlier one was refused. */
   private storedAfter = 0
@@ -120,7 +121,7 @@ class StoreRun {
     this.publisher = new StreamPublisher(api, {
       signal,
       outOfOrder: flags['keep-going'] === true,
-      onStored: (item, ack) => this.onStored(item, ack),
+      onStored: (item, ack, isDiscarded) => this.onStored(item, ack, isDiscarded),
       onRefused: (item, error) => this.onRefused(item, error),
       onBatchEnd: () => this.printLines(),
     })
@@ -143,9 +144,10 @@ class StoreRun {
     this.printLines()
     publisher.close()
     this.progress?.finish()
+    this.warnOfDuplicates()
     this.checkStored(failure)
 
-    if (this.stored > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
+    if (this.acknowledged > MAX_LOGGED_MESSAGES && !this.flags.quiet) {
       this.reporter.notice(this.summary(performance.now() - started))
     }
   }
@@ -168,7 +170,7 @@ class StoreRun {
         message.headers = withSchedule(message.headers, flags, Date.now())
         publisher.send(message)
         if (isOneByOne) await publisher.answeredAll()
-        progress?.update(this.stored)
+        progress?.update(this.acknowledged)
       }
       if (ended.aborted) return
     }
@@ -178,15 +180,15 @@ class StoreRun {
    * @param ack undefined for a message of a batch (by its headers), which is stored when the batch
    *   is committed
    */
-  private onStored(item: NumberedOutgoing, ack: PubAck | undefined): void {
+  private onStored(item: NumberedOutgoing, ack: PubAck | undefined, isDiscarded: boolean): void {
     const {subject, data, headers} = item
-    this.stored++
-    if (ack?.duplicate) this.duplicates++
-    if (this.refusals.first && item.number > this.refusals.first.number) this.storedAfter++
+    this.acknowledged++
+    if (isDiscarded) this.duplicates++
+    else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
     if (ack) this.streams.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
     this.reporter.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
-    if (this.flags.quiet || this.isMany || this.stored > MAX_LOGGED_MESSAGES) return
+    if (this.flags.quiet || this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) return
     this.lines.push(
       `Published ${data.length} bytes to "${subject}"`,
       ack ? describe(ack) : `Waiting for the commit of batch ${batch}`,
@@ -203,6 +205,20 @@ class StoreRun {
 
     if (!flags['keep-going']) this.stop.abort()
     else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
+  }
+
+  private get stored(): number {
+    return this.acknowledged - this.duplicates
+  }
+
+  /** The status line of a single message says that it is a duplicate. */
+  private warnOfDuplicates(): void {
+    if (this.duplicates === 0 || !this.unit) return
+
+    const remove = this.flags.ndjson ? `: jq -c 'del(.headers["Nats-Msg-Id"])'` : ''
+    this.reporter.warn(
+      `WARNING: ${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
+    )
   }
 
   private printLines(): void {

@@ -245,7 +245,7 @@ function checkExpect({expect, count}: SubscribeFlags): void {
   if (expect && count && count < expect) {
     throw new UsageError(
       `--count ${count} stops before the ${expect} messages of --expect`,
-      'raise --count, or omit it',
+      'raise --count',
     )
   }
 }

@@ -4,6 +4,7 @@ import {NatsCommand} from '../../../lib/command.ts'
 import {examples} from '../../../lib/flags/flags.ts'
 import {ifPermitted} from '../../../lib/jetstream/api.ts'
 import {consumerGroup, pickConsumerInfo} from '../../../lib/jetstream/consumers.ts'
+import {forecastMove} from '../../../lib/jetstream/loss/replicas.ts'
 import {evacuateConsumer} from '../../../lib/jetstream/loss/requests.ts'
 import {
   type Evacuated,
@@ -38,13 +39,15 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
 
     const hint = `a consumer can only move to another running server of its stream; move both: nats stream cluster evacuate ${quoteForShell(stream)} ${quoteForShell(peer)}`
     const own = listServers(info.cluster)
-    const available = listServers((await ifPermitted(streamInfo(api, stream)))?.cluster)
+    const parent = await ifPermitted(streamInfo(api, stream))
+    const available = listServers(parent?.cluster)
     if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
       throw new CliError(`${group.title} is on all servers of its stream`, {hint})
     }
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`
-    const announcement = await this.confirmChange({effect, streams: [stream], result: begun}, flags)
+    const forecasts = [await forecastMove(api, stream, parent)]
+    const announcement = await this.confirmChange({effect, forecasts, result: begun}, flags)
 
     if (hasBegun) {
       this.notice(`Consumer ${stream} > ${consumer} is already leaving "${peer}"`)

@@ -53,10 +53,9 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const domain = leader?.server.domain ?? ''
     const before = await readPlacement(servers, {domain})
     const running = before.hosts.some(({name}) => name === server)
+    const moving = findStreamsOn(before, server).map(([, placed]) => placed)
     const streams = sortOutcomes(
-      findStreamsOn(before, server).map(([, placed]) =>
-        predictOutcome(placed, before.hosts, server),
-      ),
+      moving.map((placed) => predictOutcome(placed, before.hosts, server)),
     )
     const plan: Evacuation = {server, peer, running, evacuated: false, streams}
 
@@ -64,7 +63,7 @@ export default class ServerClusterEvacuate extends NatsCommand {
     if (isAsking && streams.length > 0) this.announce(renderPlan(plan), flags)
     const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
     const announcement = await this.confirmChange(
-      {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan), result: plan},
+      {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan, moving), result: plan},
       flags,
     )
 

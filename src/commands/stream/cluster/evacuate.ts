@@ -1,6 +1,7 @@
 import {quoteForShell} from '../../../lib/base/text.ts'
 import {NatsCommand} from '../../../lib/command.ts'
 import {examples} from '../../../lib/flags/flags.ts'
+import {forecastMove} from '../../../lib/jetstream/loss/replicas.ts'
 import {evacuateStream} from '../../../lib/jetstream/loss/requests.ts'
 import {
   type Evacuated,
@@ -17,7 +18,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Move a stream and its consumers off a server'
   static override description =
-    'The replica is copied to another server before it is removed, so this is safe for a stream with one replica. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
+    'The replica is copied to another server before it is removed, so a stream with one replica keeps its messages. Interest streams and work queues can lose those that consumers gave up on; a warning says so. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
   static override examples = examples('ORDERS east-2 --force')
   static override args = {stream: streamArg, peer: peerArg}
   static override flags = {all: offerAll, ...moveFlags}
@@ -35,8 +36,9 @@ export default class StreamClusterEvacuate extends NatsCommand {
 
     const replacement = describeReplacement(info)
     this.notice(`This needs ${replacement}`)
+    const forecasts = [await forecastMove(api, stream, info)]
     const announcement = await this.confirmChange(
-      {effect: `evacuate "${peer}" from Stream ${stream}`, streams: [stream], result: begun},
+      {effect: `evacuate "${peer}" from Stream ${stream}`, forecasts, result: begun},
       flags,
     )
 

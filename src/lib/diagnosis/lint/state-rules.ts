@@ -82,7 +82,7 @@ export const STATE_RULES = {
   'stuck-messages': rule(
     'warning',
     'Messages that are stuck in a work queue',
-    'No consumer will deliver them. Add a consumer for subjects that have none. Publish failed messages again; nats dead-letters ls lists the recorded ones.',
+    'No consumer will deliver them. Add a new consumer for subjects that have none: a wider filter would skip them. Publish failed messages again; nats dead-letters ls lists the recorded ones.',
     ({stream, health}) =>
       health
         .filter(({check}) => check === 'stuck-messages')

@@ -1,15 +1,26 @@
 import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
 import {covers, matcher} from '../../message/subject.ts'
 import type {JetStreamApi} from '../api.ts'
-import {type ConsumerConfig, consumerInfo, listReachableConsumers} from '../consumers.ts'
+import {
+  type ConsumerConfig,
+  consumerInfo,
+  listFilters,
+  listReachableConsumers,
+} from '../consumers.ts'
 import {keepsDeadMessages} from '../read/method.ts'
-import {type StreamInfo, streamSubjects} from '../streams.ts'
-import {isLower, MAX_SUBJECTS} from './limits.ts'
-import {addLosses, atMost, exactly, type Loss, NO_LOSS, whenInactive} from './loss.ts'
+import type {StreamInfo} from '../streams.ts'
+import {isLower} from './limits.ts'
+import {addLosses, atMost, exactly, type Loss, mergeLosses, NO_LOSS, whenInactive} from './loss.ts'
 import type {ConsumerOperation, ConsumerReset} from './operation.ts'
+import {
+  countSelected,
+  estimateGivenUp,
+  estimateUnwanted,
+  GIVEN_UP,
+  NO_INTEREST,
+} from './retention.ts'
 
-const NO_INTEREST = 'messages without interest'
-const GIVEN_UP = 'messages that consumers gave up on'
+type ConsumerUpdate = ConsumerOperation & {before: ConsumerConfig; after: ConsumerConfig}
 
 /** What a server removes because of a change of a consumer. */
 export async function estimateConsumerLoss(
@@ -21,9 +32,14 @@ export async function estimateConsumerLoss(
     case 'create':
       return isTemporary(operation.after) ? estimateTemporaryConsumer(api, stream) : NO_LOSS
     case 'update':
-      return estimateUpdate(api, operation.before, operation.after, stream)
-    case 'reset':
-      return estimateReset(api, operation, stream)
+      return estimateUpdate(api, operation, stream)
+    case 'reset': {
+      const losses = [
+        await estimateUnwanted(api, stream),
+        await estimateReset(api, operation, stream),
+      ]
+      return mergeLosses(losses, stream.state.messages)
+    }
     case 'recreate':
     case 'delete':
       return estimateDeletedConsumers(stream, 1)
@@ -45,15 +61,17 @@ export function estimateDeletedConsumers({config, state}: StreamInfo, count: num
 }
 
 /**
- * When any consumer of a stream with retention `interest` is deleted, old servers also delete the
- * messages that other consumers gave up on.
+ * When any consumer of a stream with retention `interest` is deleted, servers delete the messages
+ * that no consumer selects, and old ones also those that other consumers gave up on.
  */
 export async function estimateTemporaryConsumer(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  stream: StreamInfo,
 ): Promise<Loss> {
+  const {config, state} = stream
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
-  if (await keepsDeadMessages(api)) return NO_LOSS
+  const unwanted = await estimateUnwanted(api, stream)
+  if (unwanted.messages > 0 || (await keepsDeadMessages(api))) return unwanted
 
   const {items, missing} = await listReachableConsumers(api, config.name)
   const canGiveUp =
@@ -67,45 +85,61 @@ export async function estimateTemporaryConsumer(
  */
 async function estimateUpdate(
   api: JetStreamApi,
-  before: ConsumerConfig,
-  after: ConsumerConfig,
+  operation: ConsumerUpdate,
   stream: StreamInfo,
 ): Promise<Loss> {
+  const {before, after} = operation
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
   const endsSooner =
     isLower(threshold, before.inactive_threshold) || (isTemporary(after) && !isTemporary(before))
-  const isAffected = stream.config.retention === 'interest' && isNarrower(before, after)
-  const unselected = isAffected ? await countUnselected(api, stream, before, after) : 0
-  return addLosses([atMost(unselected, NO_INTEREST), whenInactive(endsSooner ? 1 : 0, stream)])
+  const isMoved = (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
+  const losses = [
+    await estimateNewFilters(api, operation, stream),
+    isMoved ? await estimateGivenUp(api, stream) : NO_LOSS,
+  ]
+  return addLosses([
+    mergeLosses(losses, stream.state.messages),
+    whenInactive(endsSooner ? 1 : 0, stream),
+  ])
 }
+
+async function estimateNewFilters(
+  api: JetStreamApi,
+  {stream: name, consumer, before, after}: ConsumerUpdate,
+  stream: StreamInfo,
+): Promise<Loss> {
+  const {config, state} = stream
+  if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
+
+  const isInterest = config.retention === 'interest'
+  const isWider = isNarrower(after, before)
+  const losesSubjects = isNarrower(before, after)
+  if (isInterest && (isWider || losesSubjects)) {
+    const unwanted = await estimateUnwanted(api, stream)
+    if (unwanted.messages > 0) return unwanted
+  }
+
+  const wasSelected = matcher(listFilters(before))
+  const isSelected = matcher(listFilters(after))
+  if (isInterest) {
+    const isDropped = (subject: string) => wasSelected(subject) && !isSelected(subject)
+    return atMost(losesSubjects ? await countSelected(api, stream, isDropped) : 0, NO_INTEREST)
+  }
+
+  // A consumer does not go back for new subjects. The work queue takes their messages as
+  // acknowledged when it next checks, as after an election.
+  if (!isWider) return NO_LOSS
+  const {delivered} = await consumerInfo(api, name, consumer)
+  if ((delivered?.stream_seq ?? 0) < state.first_seq) return NO_LOSS
+  const isAdded = (subject: string) => isSelected(subject) && !wasSelected(subject)
+  return atMost(await countSelected(api, stream, isAdded), SKIPPED)
+}
+
+const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
 
 function isNarrower(before: ConsumerConfig, after: ConsumerConfig): boolean {
   const selected = listFilters(after)
   return listFilters(before).some((filter) => !selected.some((other) => covers(other, filter)))
-}
-
-function listFilters({filter_subject: one, filter_subjects: several}: ConsumerConfig): string[] {
-  if (one) return [one]
-  return several?.length ? several : ['>']
-}
-
-/**
- * The number of messages that only the old filters select; all messages if there are too many
- * subjects to count.
- */
-async function countUnselected(
-  api: JetStreamApi,
-  {config, state}: StreamInfo,
-  before: ConsumerConfig,
-  after: ConsumerConfig,
-): Promise<Integer> {
-  if (state.messages === 0 || Number(state.num_subjects) > MAX_SUBJECTS) return state.messages
-  const wasSelected = matcher(listFilters(before))
-  const isSelected = matcher(listFilters(after))
-  const subjects = await streamSubjects(api, config.name)
-  return subjects
-    .filter(({name}) => wasSelected(name) && !isSelected(name))
-    .reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
 }
 
 /**

@@ -1,6 +1,5 @@
 import type {JetStreamApi} from '../api.ts'
-import {type StreamInfo, type StreamSource, streamSubjects} from '../streams.ts'
-import {MAX_SUBJECTS} from './limits.ts'
+import {MAX_SUBJECTS, type StreamInfo, type StreamSource, streamSubjects} from '../streams.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from './loss.ts'
 import {estimatePublication, type Publication} from './publication.ts'
 import {listTransforms, readRoutes, SOURCE_HEADER_BYTES} from './routes.ts'

@@ -1,12 +1,13 @@
 import {half, type Integer, isInteger, least, minus, plus} from '../../base/integers.ts'
 import type {JetStreamApi} from '../api.ts'
+import {sameValue} from '../config/fields.ts'
 import {getMessage} from '../read/get.ts'
 import {isServerAtLeast} from '../requirements.ts'
-import {type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
+import {MAX_SUBJECTS, type StreamConfig, type StreamInfo, streamSubjects} from '../streams.ts'
 import {atMost, exactly, type Loss, mergeLosses, whenInactive} from './loss.ts'
+import {estimateMove} from './retention.ts'
+import {estimateOldTtls} from './ttl.ts'
 
-/** The maximum number of subjects whose messages are counted. */
-export const MAX_SUBJECTS = 100_000
 /** The first release that was tested and deletes nothing because of a limit with `discard: new`. */
 export const KEEPS_WITH_DISCARD_NEW = '2.10.27'
 /** Messages that expire within this time (ms) of planning are announced, too. */
@@ -59,8 +60,14 @@ export async function estimateNewLimits(
     )
   }
 
+  if (after.allow_msg_ttl && !config.allow_msg_ttl) found.push(await estimateOldTtls(api, info))
+  if (isMoved(config, after)) found.push(await estimateMove(api, info))
   return mergeLosses(found, messages)
 }
+
+const isMoved = (before: StreamConfig, after: StreamConfig): boolean =>
+  (before.num_replicas || 1) !== (after.num_replicas || 1) ||
+  !sameValue(before.placement ?? {}, after.placement ?? {})
 
 async function discardsOld(api: JetStreamApi, {discard}: StreamConfig): Promise<boolean> {
   return discard !== 'new' || !(await isServerAtLeast(api, KEEPS_WITH_DISCARD_NEW))

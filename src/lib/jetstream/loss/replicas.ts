@@ -1,10 +1,11 @@
 import {CliError} from '../../base/errors.ts'
-import {isNotFound, isOffline, type JetStreamApi} from '../api.ts'
+import {ifPermitted, isNotFound, isOffline, type JetStreamApi} from '../api.ts'
 import {type ClusterInfo, listPeers} from '../cluster-info.ts'
 import {listReachableConsumers} from '../consumers.ts'
 import {type StreamInfo, streamInfo} from '../streams.ts'
 import {type Forecast, toForecast} from './announcement.ts'
 import {type Loss, NO_LOSS} from './loss.ts'
+import {estimateMove} from './retention.ts'
 
 /**
  * Short, because a stream without a leader never responds, and removing a replica can be the way to
@@ -37,12 +38,28 @@ export async function forecastRemovedReplica(
     const info = await streamInfo(api, stream, Math.min(api.timeout, MAX_WAIT_MS))
     const {messages, consumer_count: positions} = info.state
     if (hasOnlyCopy(info.cluster, peer)) return describe({messages, positions}, true)
-    return describe({messages: 0, positions: await countLostConsumers(api, info, peer)}, false)
+    const lost = await countLostConsumers(api, info, peer)
+    return describe({...(await estimateMove(api, info)), positions: lost}, false)
   } catch (error) {
     if (isNotFound(error) || !(error instanceof CliError)) throw error
     // If all servers of the stream are down, no new replica can get its messages.
     return describe({...NO_LOSS, unchecked: `what is lost: ${error.message}`}, isOffline(error))
   }
+}
+
+/**
+ * What is lost if a stream, or one of its consumers, moves to another server.
+ *
+ * @param info undefined if the stream cannot be read
+ */
+export async function forecastMove(
+  api: JetStreamApi,
+  stream: string,
+  info: StreamInfo | undefined,
+): Promise<Forecast> {
+  const loss = info && (await ifPermitted(estimateMove(api, info)))
+  const unknown = {...NO_LOSS, unchecked: 'whether this deletes messages that consumers gave up on'}
+  return toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss ?? unknown)
 }
 
 /**

@@ -30,7 +30,8 @@ type StreamPublisherOptions<T> = {
    * Called for every stored message. There is no acknowledgement while the message waits for the
    * rest of its batch.
    */
-  onStored(item: T, ack: PubAck | undefined): void
+  /** @param isDiscarded whether the stream had a message with this id from another publication */
+  onStored(item: T, ack: PubAck | undefined, isDiscarded: boolean): void
   /** Called for every message that is not stored, or may not be (UnknownOutcomeError). */
   onRefused(item: T, error: CliError): void
   /** Called after all answers that arrived together: a good moment to write. */
@@ -242,7 +243,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   private stored(message: PendingMessage<T>, ack: PubAck | undefined): void {
     this.inFlight.stored(message, ack)
-    this.options.onStored(message.item, ack)
+    this.options.onStored(message.item, ack, ack?.duplicate === true && !message.unknown)
   }
 
   private refuse(message: PendingMessage<T>, why?: CliError): void {

@@ -4,8 +4,19 @@ import type {Answer} from '../../system/answer.ts'
 import {conform, integers} from '../../system/conform.ts'
 import {collectAnswers, type Servers} from '../../system/servers.ts'
 
-const CONFIG = {num_replicas: 0, storage: '', max_bytes: 0 as Integer, placement: {tags: ['']}}
-const STREAM = {name: '', config: CONFIG, cluster: {name: '', leader: ''}}
+const CONFIG = {
+  num_replicas: 0,
+  storage: '',
+  retention: '',
+  max_bytes: 0 as Integer,
+  placement: {tags: ['']},
+}
+const STREAM = {
+  name: '',
+  config: CONFIG,
+  state: integers('messages', 'consumer_count'),
+  cluster: {name: '', leader: ''},
+}
 const JSZ = {
   ...integers('reserved_memory', 'reserved_storage'),
   config: {unique_tag: '', ...integers('max_memory', 'max_storage')},
@@ -27,6 +38,7 @@ export type PlacedStream = {
   account: string
   stream: string
   config: typeof CONFIG
+  state: typeof STREAM.state
   /** As the leader reports it. If no leader responds, as a replica does, without a leader. */
   cluster: ClusterInfo
   /** The running servers that have a replica. */
@@ -70,11 +82,11 @@ function readHost({server: {name, cluster, tags}, data}: Answer): Host {
 
 function addStreams(streams: Map<string, PlacedStream>, {server, data}: Answer): void {
   for (const account of conform(data, JSZ).account_details) {
-    for (const {name, config, cluster} of account.stream_detail) {
+    for (const {name, config, state, cluster} of account.stream_detail) {
       const key = JSON.stringify([account.id, name])
       const known = streams.get(key)
       const holders = [...(known?.holders ?? []), server.name]
-      const stream = {account: account.name, stream: name, config, holders}
+      const stream = {account: account.name, stream: name, config, state, holders}
 
       if (cluster.leader === server.name) streams.set(key, {...stream, cluster})
       else if (known) known.holders = holders

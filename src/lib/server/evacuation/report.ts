@@ -1,9 +1,10 @@
 import {CliError, ExitCode} from '../../base/errors.ts'
 import {ALL_STREAMS, type Forecast} from '../../jetstream/loss/announcement.ts'
 import {NO_LOSS} from '../../jetstream/loss/loss.ts'
-import {counted, shortList} from '../../output/human.ts'
+import {counted, number, shortList} from '../../output/human.ts'
 import type {Span} from '../../output/sanitize.ts'
 import {renderTable} from '../../output/table.ts'
+import type {PlacedStream} from './placement.ts'
 import type {StreamOutcome} from './plan.ts'
 
 export type Evacuation = {
@@ -27,10 +28,14 @@ const LABELS = {
 
 const UNSEEN = 'streams with their only replica on it are not known, and move only when it is back'
 
-const nameStream = ({stream, account}: StreamOutcome) => `Stream ${stream} of account ${account}`
+const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>) =>
+  `Stream ${stream} of account ${account}`
 
 /** Warnings about the streams that cannot simply move. */
-export function forecastEvacuation({server, running, streams}: Evacuation): Forecast[] {
+export function forecastEvacuation(
+  {server, running, streams}: Evacuation,
+  moving: PlacedStream[],
+): Forecast[] {
   const warn = (title: string, text: string): Forecast => ({
     title,
     stream: ALL_STREAMS,
@@ -48,6 +53,16 @@ export function forecastEvacuation({server, running, streams}: Evacuation): Fore
           : `it will have only ${peers.length - 1} of ${replicas} replicas`
       return warn(nameStream(stream), `${effect}: ${reason}`)
     })
+  // The consumers are not known here.
+  for (const placed of moving) {
+    const {config, state} = placed
+    if (config.retention === 'limits' || state.messages === 0 || state.consumer_count === 0) {
+      continue
+    }
+    const text = `deletes messages that consumers gave up on, if there are any, at most ${number(state.messages)}`
+    forecasts.push(warn(nameStream(placed), text))
+  }
+
   if (!running) forecasts.push(warn(`Server ${server}`, `it is down: ${UNSEEN}`))
   return forecasts
 }

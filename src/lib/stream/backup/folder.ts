@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {existsSync, readdirSync, rmdirSync, rmSync, utimesSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {CliError, NotFoundError} from '../../base/errors.ts'
+import {CliError, NotFoundError, UsageError} from '../../base/errors.ts'
 import {isObject, toJson} from '../../base/json.ts'
 import {parseDocument} from '../../formats/json-file.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '../../jetstream/streams.ts'
@@ -73,6 +73,12 @@ export function readDescription(folder: string): BackupDescription {
   const path = join(folder, DESCRIPTION)
   if (!existsSync(path)) {
     checkFolder(folder)
+    const [stream] = listAccountStreams(folder)
+    if (stream) {
+      const hint = `name one of its streams, such as ${join(folder, stream)}, or use nats backup restore account`
+      throw new NotFoundError(`no backup in ${folder}: it has those of an account`, hint)
+    }
+
     const hint = `a backup is a folder with ${DESCRIPTION} and ${NEW_ARCHIVE} or ${ARCHIVE}`
     throw new NotFoundError(`no backup in ${folder}`, hint)
   }
@@ -106,7 +112,24 @@ export function backupFolders(directory: string): string[] {
     .sort()
 }
 
+/** The streams in the backup of an account; none for another folder. */
+export function listAccountStreams(folder: string): string[] {
+  if (existsSync(join(folder, DESCRIPTION))) return []
+  const names = backupFolders(folder)
+  return names.some((name) => existsSync(join(folder, name, DESCRIPTION))) ? names : []
+}
+
+/** @throws UsageError for the name that other commands take for stdin and stdout */
+export function refuseDash(folder: string): void {
+  if (folder !== '-') return
+  throw new UsageError(
+    'a backup is a folder, and cannot be on stdin or stdout',
+    'name a folder; for messages in a pipe, use nats stream cat --json',
+  )
+}
+
 function checkFolder(path: string): void {
+  refuseDash(path)
   const found = statIfExists(path)
   if (!found) throw new NotFoundError(`no such folder: ${path}`)
   if (!found.isDirectory()) throw new NotFoundError(`${path} is not a folder`)
@@ -126,6 +149,7 @@ export class PendingBackup {
   private readonly timer: NodeJS.Timeout
 
   constructor(folder: string) {
+    refuseDash(folder)
     this.folder = folder
     this.createdFolder = makeFolder(folder, 0o700)
     removeAbandoned(join(folder, ARCHIVE))

@@ -13,7 +13,8 @@ import {checkLiveness} from '../../wire/liveness.ts'
 import {renderStreamInfo} from '../info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
-import type {RestorePlan} from './prepare.ts'
+import type {RestorePlan} from './plan/plan.ts'
+import {REPLICAS_HINT} from './plan/target.ts'
 import {undoRestore} from './undo.ts'
 import {startUpload, type Upload} from './upload.ts'
 
@@ -21,6 +22,8 @@ import {startUpload, type Upload} from './upload.ts'
  * Maximum number of consecutive requests without a response after the server has the whole archive.
  */
 const MAX_MISSED = 3
+/** The errors of a cluster that cannot place the replicas. */
+const NO_SERVERS = [10005, 10023, 10074]
 
 type Reporter = {
   log(text: Text): void
@@ -136,6 +139,9 @@ async function openUpload(
 ): Promise<string> {
   const {name} = backup.config
   const {deliver_subject} = await beginRestore(api, backup, announcement).catch((error) => {
+    if (error instanceof ApiError && NO_SERVERS.includes(error.errCode)) {
+      error.hint ??= REPLICAS_HINT
+    }
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
     const hint = `the restore may have started: check \`nats stream info ${name}\` before you retry`
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})

@@ -1,5 +1,6 @@
 import {isDenied, UsageError} from '../../base/errors.ts'
 import {isNotFound, type JetStreamApi} from '../../jetstream/api.ts'
+import {warnIfDeliveryDeletes} from '../../jetstream/consume/no-ack.ts'
 import {Pull} from '../../jetstream/consume/pull.ts'
 import {Push} from '../../jetstream/consume/push.ts'
 import {
@@ -30,7 +31,7 @@ export async function openDurable(
   stream: string,
   name: string,
   flags: SubscribeFlags,
-  notice: (text: string) => void,
+  {notice, warn}: {notice(text: string): void; warn(text: string): void},
 ): Promise<{info: ConsumerInfo; acknowledged: boolean}> {
   const existing = await consumerInfoIfPermitted(api, stream, name).catch((error) => {
     if (!isNotFound(error)) throw error
@@ -45,6 +46,14 @@ export async function openDurable(
       'leave out --ack',
     )
   }
+
+  if (flags.backup !== undefined && info.config.headers_only) {
+    throw new UsageError(
+      `--backup: the consumer ${stream} > ${name} delivers only headers, so the backup would lack the bodies`,
+      'use another consumer, or nats backup stream',
+    )
+  }
+  if (flags.ack === false) await warnIfDeliveryDeletes(api, info, warn)
 
   const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
   const kind = isPush(info.config) ? 'push' : 'pull'

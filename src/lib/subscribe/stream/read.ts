@@ -27,7 +27,7 @@ export async function readStream(
   if (durable !== undefined) {
     const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
     checkName('consumer', durable)
-    const {info, acknowledged} = await openDurable(api, stream, durable, flags, notice)
+    const {info, acknowledged} = await openDurable(api, stream, durable, flags, {notice, warn})
     sink.useConsumer?.(api, info)
     const origin = {stream, consumer: durable, acknowledged}
     const count = flags.backup === undefined ? limits.count : limitBackup(info, limits.count, warn)

@@ -48,6 +48,11 @@ export class ArchiveInput {
     return this.data.length - this.at
   }
 
+  /** The place in the file of the chunk after the current one. */
+  get nextChunkOffset(): number {
+    return this.position - this.head.length
+  }
+
   /** @throws Damage if the file does not begin like S2 */
   async start(): Promise<void> {
     const start = await this.readFile(S2_IDENTIFIER.length + CHUNK_HEAD_BYTES)

@@ -14,13 +14,14 @@ import {quote} from '../../../base/text.ts'
 import {makeFolder, replaceFile, statIfExists} from '../../../os/files.ts'
 import {isPartial, partialPath, removeAbandoned} from '../../../os/partial-file.ts'
 import {renameFile} from '../../../os/platform.ts'
-import {type BackupDescription, DESCRIPTION, NEW_ARCHIVE} from '../folder.ts'
+import {type BackupDescription, DESCRIPTION, NEW_ARCHIVE, refuseDash} from '../folder.ts'
 
 /** The archive is touched this often (ms), so that a quiet capture does not seem abandoned. */
 const TOUCH_MS = 60_000
 
 /** @throws CliError (8) unless the folder is missing or empty */
 export function checkTarget(folder: string): void {
+  refuseDash(folder)
   const found = statIfExists(folder)
   if (!found) return
   if (found.isDirectory() && readdirSync(folder).every(isPartial)) return

@@ -75,6 +75,22 @@ export async function* readArchive(
   }
 }
 
+/**
+ * Skips the first entries of a valid archive.
+ *
+ * @returns the rest of their last chunk, and the place of the next chunk in the file
+ */
+export async function skipEntries(path: string, count: number) {
+  const input = await ArchiveInput.open(path)
+  try {
+    await readMagic(input)
+    for (let i = 0; i < count; i++) await input.read(measureEntry(await readHead(input)))
+    return {rest: input.take(input.available), offset: input.nextChunkOffset}
+  } finally {
+    await input.close()
+  }
+}
+
 async function readMagic(input: ArchiveInput): Promise<boolean> {
   await input.start()
   return MAGIC.equals(await input.read(MAGIC.length))

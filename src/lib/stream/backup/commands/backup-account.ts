@@ -9,6 +9,7 @@ import {listReachableStreams, type StreamInfo} from '../../../jetstream/streams.
 import {fileKey} from '../../../os/platform.ts'
 import {bytes, number} from '../../../output/human.ts'
 import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
+import {refuseDash} from '../folder.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */
@@ -34,11 +35,13 @@ export abstract class BackupAccountCommand extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(BackupAccountCommand)
     const {target} = args
+    refuseDash(target)
     const {check, consumers, 'critical-warnings': critical} = flags
     const api = await this.jetstream()
     const listing = await listReachableStreams(api)
-    const {items} = listing
     const lost = unreachable(listing)
+    // Servers list an offline stream twice: also with its configuration.
+    const items = listing.items.filter(({config}) => !lost.some(([name]) => name === config.name))
     const failed: BackupFailure[] = lost.map(([stream, reason]) => ({
       stream,
       reason: `it ${reason}`,

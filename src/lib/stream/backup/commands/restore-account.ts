@@ -1,89 +1,120 @@
 import {join} from 'node:path'
-import {mapConcurrently} from '../../../base/concurrent.ts'
 import {NotFoundError} from '../../../base/errors.ts'
-import {NatsCommand} from '../../../command.ts'
-import {Args, filterFlag, lossFlags} from '../../../flags/flags.ts'
+import {Args, Flags, filterFlag, repeatable, splitList} from '../../../flags/flags.ts'
 import type {JetStreamApi} from '../../../jetstream/api.ts'
-import {forecastNewStream} from '../../../jetstream/loss/forecast.ts'
-import {type StreamConfig, streamNames} from '../../../jetstream/streams.ts'
+import {streamNames} from '../../../jetstream/streams.ts'
 import {counted} from '../../../output/human.ts'
 import type {Text} from '../../../output/sanitize.ts'
 import {tagsFlag} from '../../../system/flags.ts'
 import {asError, type BackupFailure, type BackupProblem, eachStream, listFailures} from '../each.ts'
-import {backupFolders, readDescription} from '../folder.ts'
+import {type BackupDescription, backupFolders, readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
-import {alreadyExists, prepareRestore} from '../prepare.ts'
+import {findExisting} from '../plan/existing.ts'
+import {listNeighbours, planRestore, type RestorePlan} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
-
-/** Number of streams whose origins are examined at the same time. */
-const CONCURRENCY = 4
+import {RestoreCommand, restoreFlags} from './restore.ts'
 
 /** `backup restore account` and `account restore`. */
-export abstract class RestoreAccountCommand extends NatsCommand {
-  readonly impact = 'writes'
+export abstract class RestoreAccountCommand extends RestoreCommand {
   static override args = {
     directory: Args.string({description: 'Folder created by `backup account`', required: true}),
   }
   static override flags = {
+    stream: repeatable('STREAM', 'Restore only this stream (repeatable)'),
+    'skip-existing': Flags.boolean({summary: 'Skip the streams that exist'}),
     cluster: filterFlag('CLUSTER', 'Place the streams in this cluster'),
     tag: tagsFlag('Place the streams on servers with this tag (repeatable)'),
-    ...lossFlags,
+    ...restoreFlags,
   }
 
   async run() {
     const {args, flags} = await this.parse(RestoreAccountCommand)
     this.finishChanges()
-    const {cluster, tag: tags} = flags
-    const folders = backupFolders(args.directory)
-    if (folders.length === 0) throw new NotFoundError(`no backup in ${args.directory}`)
+    const {directory} = args
+    const {cluster, tag: tags, replicas} = flags
+    const selected = selectFolders(directory, flags.stream && splitList('--stream', flags.stream))
 
     const api = await this.jetstream()
-    this.log(`Restoring backup of all ${folders.length} streams in directory "${args.directory}"\n`)
-    const configs = folders.flatMap((folder) => readConfig(join(args.directory, folder)) ?? [])
-    await checkNoneExists(api, configs)
-
-    const forecasts = await mapConcurrently(configs, CONCURRENCY, (config) =>
-      forecastNewStream(api, config),
-    )
-    const effect = `restore ${counted(folders.length, 'stream')}`
-    const announcement = await this.announceLoss({effect, forecasts}, flags)
+    const all = flags.stream ? '' : 'all '
+    this.log(`Restoring backup of ${all}${selected.length} streams in directory "${directory}"\n`)
+    const skipped = await this.findSkipped(api, directory, selected, flags['skip-existing'])
+    const folders = selected.filter((name) => !skipped.includes(name))
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)
-    const restore = async (folder: string) => {
-      const path = join(args.directory, folder)
-      const saved = readDescription(path)
-      const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags})}
-      const plan = await prepareRestore(
-        api,
-        {folder: path, backup, savedName: saved.config.name},
-        {warn, signal},
-      )
-      return restoreWithProgress(api, plan, {log, notice, warn, signal, announcement})
+    const report = ({stream, reason, error}: BackupFailure) => {
+      const {hint} = error as {hint?: string}
+      log(`Restore of ${stream} failed: ${reason}${hint ? `; ${hint}` : ''}\n`)
     }
 
-    const report = ({stream, reason}: BackupFailure) =>
-      log(`Restore of ${stream} failed: ${reason}\n`)
-    const {done, failed} = await eachStream(api, folders, restore, report, signal)
+    const options = {withConsumers: flags.consumers, streams: await listNeighbours(api), signal}
+    const plans = new Map<string, RestorePlan>()
+    const plan = async (name: string) => {
+      const folder = join(directory, name)
+      const saved = readDescription(folder)
+      const backup = {...saved, config: overrideConfig(saved.config, {cluster, tags, replicas})}
+      plans.set(
+        name,
+        await planRestore(api, {folder, backup, savedName: saved.config.name}, options),
+      )
+    }
+    const planned = await eachStream(api, folders, plan, report, signal)
+    if (flags['dry-run'] && plans.size === 0 && planned.failed.length === 0) {
+      this.log('Nothing to restore')
+      return {directory, streams: [], failed: [], skipped}
+    }
 
-    const result = {directory: args.directory, streams: done, failed: failed as BackupProblem[]}
+    const effect = `restore ${counted(plans.size, 'stream')}`
+    const announcement = await this.announcePlans(effect, [...plans.values()], flags)
+    const restore = (name: string) =>
+      restoreWithProgress(api, plans.get(name)!, {log, notice, warn, signal, announcement})
+    const restored = await eachStream(api, [...plans.keys()], restore, report, signal)
+
+    const failed: BackupProblem[] = [...planned.failed, ...restored.failed]
+    const result = {directory, streams: restored.done, failed, skipped}
     if (failed.length === 0) return result
 
     this.log(`\n${listFailures('Restore Failures', failed)}`)
-    throw asError('the restore', done.length, failed, result)
+    throw asError('the restore', restored.done.length, failed, result)
+  }
+
+  /** @throws CliError (8) for a stream that exists and is not to be skipped, or is incomplete */
+  private async findSkipped(
+    api: JetStreamApi,
+    directory: string,
+    folders: string[],
+    skipsExisting: boolean,
+  ): Promise<string[]> {
+    const names = new Set(await streamNames(api))
+    const skipped: string[] = []
+    for (const folder of folders) {
+      const backup = tryDescription(join(directory, folder))
+      const existing = backup && names.has(backup.config.name) && (await findExisting(api, backup))
+      if (!existing) continue
+
+      const {error, isPartial} = existing
+      if (!skipsExisting) error.hint += '; --skip-existing skips complete streams'
+      if (!skipsExisting || isPartial) throw error
+      this.log(`Skipping Stream "${backup.config.name}", which exists`)
+      skipped.push(folder)
+    }
+    return skipped
   }
 }
 
-async function checkNoneExists(api: JetStreamApi, configs: StreamConfig[]): Promise<void> {
-  const existing = new Set(await streamNames(api))
-  const taken = configs.find(({name}) => existing.has(name))
-  if (taken) throw alreadyExists(taken.name)
+function selectFolders(directory: string, wanted: string[] | undefined): string[] {
+  const folders = backupFolders(directory)
+  if (folders.length === 0) throw new NotFoundError(`no backup in ${directory}`)
+
+  const missing = wanted?.find((name) => !folders.includes(name))
+  if (missing) throw new NotFoundError(`--stream: no backup of ${missing} in ${directory}`)
+  return folders.filter((name) => wanted?.includes(name) ?? true)
 }
 
-/** The stream in a backup; an invalid backup is reported when it is restored. */
-function readConfig(folder: string): StreamConfig | undefined {
+/** An invalid backup is reported when its restore is planned. */
+function tryDescription(folder: string): BackupDescription | undefined {
   try {
-    return readDescription(folder).config
+    return readDescription(folder)
   } catch {
     return undefined
   }

@@ -1,27 +1,24 @@
-import {NatsCommand} from '../../../command.ts'
 import {
   Args,
-  count,
   emptyIsNone,
   Flags,
   filterFlag,
   ignoredAll,
-  lossFlags,
   repeatable,
   text,
 } from '../../../flags/flags.ts'
 import {readConfigFile} from '../../../jetstream/config/change.ts'
 import {STREAM_FIELDS} from '../../../jetstream/config/stream-fields.ts'
-import {forecastNewStream} from '../../../jetstream/loss/forecast.ts'
 import type {Text} from '../../../output/sanitize.ts'
 import {readDescription} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
-import {checkAbsent, prepareRestore} from '../prepare.ts'
+import {findExisting} from '../plan/existing.ts'
+import {listNeighbours, planRestore} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
+import {RestoreCommand, restoreFlags} from './restore.ts'
 
 /** `backup restore stream` and `stream restore`. */
-export abstract class RestoreStreamCommand extends NatsCommand {
-  readonly impact = 'writes'
+export abstract class RestoreStreamCommand extends RestoreCommand {
   static override args = {
     file: Args.string({description: 'Folder with the backup', required: true}),
   }
@@ -37,8 +34,7 @@ export abstract class RestoreStreamCommand extends NatsCommand {
     config: text('FILE', 'Use the configuration in this JSON file, not that of the backup'),
     cluster: filterFlag('CLUSTER', 'Place the stream in this cluster'),
     tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
-    replicas: count({summary: 'Number of replicas of the stream'}),
-    ...lossFlags,
+    ...restoreFlags,
   }
 
   async run() {
@@ -53,18 +49,15 @@ export abstract class RestoreStreamCommand extends NatsCommand {
     const backup = {...saved, config}
 
     const api = await this.jetstream()
-    await checkAbsent(api, config.name)
-    const plan = await prepareRestore(
+    const existing = await findExisting(api, backup)
+    if (existing) throw existing.error
+
+    const plan = await planRestore(
       api,
       {folder, backup, savedName: saved.config.name},
-      {warn: this.warn, progress},
+      {withConsumers: flags.consumers, streams: await listNeighbours(api), progress},
     )
-
-    const forecasts = [await forecastNewStream(api, config)]
-    const announcement = await this.announceLoss(
-      {effect: `restore Stream ${config.name}`, forecasts},
-      flags,
-    )
+    const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
     const {notice, warn, interrupt: signal} = this
     const log = (text: Text) => this.log(text)

@@ -92,7 +92,7 @@ class EditedCopy {
     })
 
     const restored = totals.toState(this.consumers.kept, lastSequence)
-    const {droppedMarkers} = selection
+    const {droppedMarkers, droppedChunks} = selection
     return {
       stream: config.name,
       target: target.folder,
@@ -106,7 +106,14 @@ class EditedCopy {
       consumers_dropped: this.consumers.dropped,
       tombstones_removed: droppedMarkers,
       subject_state: selection.needsFirstPass ? selection.subjectState : undefined,
-      warnings: listWarnings({before: description.config, config, restored, droppedMarkers, flags}),
+      warnings: listWarnings({
+        before: description.config,
+        config,
+        restored,
+        droppedMarkers,
+        droppedChunks,
+        flags,
+      }),
       restored,
       obfuscation: obfuscator && {
         tokens: obfuscator.tokens,

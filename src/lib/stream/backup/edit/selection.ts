@@ -34,6 +34,8 @@ export class Selection {
   }
   /** Delete markers of a bucket that a header or payload filter dropped. */
   droppedMarkers = 0
+  /** Chunks of objects that were dropped. */
+  droppedChunks = 0
   /** The number and the total length of the subjects that the first pass had to remember. */
   readonly subjectState = {keys: 0, bytes: 0}
   private readonly filter: MessageFilter
@@ -81,6 +83,7 @@ export class Selection {
     if (!reason) return true
 
     this.dropped[reason]++
+    if (/^\$O\.[^.]+\.C\./.test(message.subject)) this.droppedChunks++
     const isByContent = reason === 'header' || reason === 'payload'
     if (isByContent && this.isBucket && isDeleteMarker(message)) this.droppedMarkers++
     return false

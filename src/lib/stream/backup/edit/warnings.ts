@@ -8,18 +8,22 @@ type EditResult = {
   config: StreamConfig
   restored: StreamState
   droppedMarkers: number
+  droppedChunks: number
   flags: EditFlags
 }
 
 /** Says where a restored stream will differ from what the report suggests. */
 export function listWarnings(result: EditResult): string[] {
-  const {before, config, restored, droppedMarkers, flags} = result
+  const {before, config, restored, droppedMarkers, droppedChunks, flags} = result
   const warnings = listExceededLimits(config, restored).map(
     (limit) => `the copy exceeds the stream's limit of ${limit}, which can remove messages`,
   )
 
   if (droppedMarkers > 0) {
     warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may be back`)
+  }
+  if (droppedChunks > 0) {
+    warnings.push(`without ${counted(droppedChunks, 'chunk')}, some objects cannot be read`)
   }
   if (flags.renumber && config.mirror) {
     warnings.push('the sequences of this mirror are no longer those of its origin')

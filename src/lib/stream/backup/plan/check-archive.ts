@@ -1,20 +1,19 @@
 import {createHash} from 'node:crypto'
-import {CliError} from '../../base/errors.ts'
-import {quote} from '../../base/text.ts'
-import type {StreamConfig} from '../../jetstream/streams.ts'
-import {ArchiveInput, Damage} from './archive/input.ts'
-import {type ReadOptions, readArchive} from './archive/reader.ts'
-import {checkMessageSize} from './archive/validate.ts'
-import {findOldestKept} from './expiry.ts'
-import type {BackupDescription} from './folder.ts'
+import {CliError} from '../../../base/errors.ts'
+import {quote} from '../../../base/text.ts'
+import type {ArchiveEntry} from '../archive/format.ts'
+import {ArchiveInput, Damage} from '../archive/input.ts'
+import {type ReadOptions, readArchive} from '../archive/reader.ts'
+import type {BackupDescription} from '../folder.ts'
 
 /** A tar file ends with two blocks of zeros. */
 const TAR_END = Buffer.alloc(1024)
 
-export type CheckedArchive = {
-  pushConsumers: string[]
-  /** The number of messages that are older than `max_age`; unknown for the older format. */
-  expired?: number
+/** Receives the entries of an archive of nats-server 2.15. Buffers are only valid during the call. */
+type Hooks = {
+  signal?: AbortSignal
+  progress(bytes: number): void
+  onEntry(entry: ArchiveEntry): void
 }
 
 /**
@@ -24,9 +23,9 @@ export type CheckedArchive = {
  */
 export async function checkArchive(
   {path, isNew}: {path: string; isNew: boolean},
-  {config, archive}: BackupDescription,
-  {signal, progress}: {signal?: AbortSignal; progress(bytes: number): void},
-): Promise<CheckedArchive> {
+  {archive}: BackupDescription,
+  {signal, progress, onEntry}: Hooks,
+): Promise<void> {
   const hash = createHash('sha256')
   let size = 0
   const onRead = (piece: Buffer) => {
@@ -36,36 +35,22 @@ export async function checkArchive(
     progress(size)
   }
 
-  const checked = await (isNew ? checkEntries(path, config, onRead) : checkTar(path, onRead))
+  await (isNew ? checkEntries(path, onRead, onEntry) : checkTar(path, onRead))
   if (archive && archive.digest !== `SHA-256=${hash.digest('base64url')}`) {
     throw new CliError('the archive was modified after the backup: its digest differs')
   }
-
-  return checked
 }
 
 async function checkEntries(
   path: string,
-  config: StreamConfig,
   onRead: ReadOptions['onRead'],
-): Promise<CheckedArchive> {
-  const oldestKept = findOldestKept(config)
-  const pushConsumers: string[] = []
-  let expired = 0
-
-  for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
-    if (entry.kind === 'consumer' && entry.config.deliver_subject) pushConsumers.push(entry.name)
-    if (entry.kind !== 'message') continue
-
-    checkMessageSize(entry, config)
-    if (entry.time < oldestKept) expired++
-  }
-
-  return {pushConsumers, expired}
+  onEntry: Hooks['onEntry'],
+) {
+  for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) onEntry(entry)
 }
 
 /** Only servers know the files in the older format, so this checks the checksums and the end. */
-async function checkTar(path: string, onRead: ReadOptions['onRead']): Promise<CheckedArchive> {
+async function checkTar(path: string, onRead: ReadOptions['onRead']): Promise<void> {
   const input = await ArchiveInput.open(path, onRead)
   try {
     await input.start()
@@ -76,7 +61,6 @@ async function checkTar(path: string, onRead: ReadOptions['onRead']): Promise<Ch
     }
 
     if (!end.equals(TAR_END)) throw new Damage('it is truncated')
-    return {pushConsumers: []}
   } catch (error) {
     if (!(error instanceof Damage)) throw error
     throw new CliError(`${quote(path)} is damaged: ${error.message}`, {

@@ -1,150 +1,161 @@
 import {statSync} from 'node:fs'
-import {mapConcurrently} from '../../base/concurrent.ts'
-import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
-import {joinWithAnd} from '../../base/text.ts'
-import {ifFound, type JetStreamApi} from '../../jetstream/api.ts'
-import {accountInfo} from '../../jetstream/requirements.ts'
-import {
-  listStoredSubjects,
-  type StreamConfig,
-  streamInfo,
-  streamNames,
-} from '../../jetstream/streams.ts'
-import {Progress} from '../../output/progress.ts'
-import {isNewFormat} from './archive/reader.ts'
-import type {CheckedFile} from './archive/source.ts'
+import {CliError} from '../../../base/errors.ts'
+import type {Integer} from '../../../base/integers.ts'
+import type {JetStreamApi} from '../../../jetstream/api.ts'
+import type {Forecast} from '../../../jetstream/loss/announcement.ts'
+import {forecastNewStream} from '../../../jetstream/loss/forecast.ts'
+import {listReachableStreams, type StreamInfo} from '../../../jetstream/streams.ts'
+import {counted} from '../../../output/human.ts'
+import {Progress} from '../../../output/progress.ts'
+import {isNewFormat} from '../archive/reader.ts'
+import type {CheckedFile} from '../archive/source.ts'
+import {replaceConsumers} from '../archive/start.ts'
+import {archivePath, type BackupDescription} from '../folder.ts'
 import {checkArchive} from './check-archive.ts'
-import {describeExpiry} from './expiry.ts'
-import {archivePath, type BackupDescription} from './folder.ts'
+import {RestoredContents} from './contents.ts'
+import {describeDropped, estimateDropped, refuseLosingFailed} from './losses.ts'
+import {describeFollowers, isolateCopy} from './neighbours.ts'
+import {checkReplicas, checkServer, checkSubjects, findOwnServer, ifAnswered} from './target.ts'
 
-/** The API level of nats-server 2.15, which introduced the new archive. */
-const NEW_ARCHIVE_LEVEL = 5
-/** Number of subjects that are looked up at the same time. */
-const CONCURRENCY = 32
-
-export type PlannedRestore = {
+export type RestoreRequest = {
   folder: string
-  /** With the configuration to restore. */
+  /** With the configuration that the user asks for. */
   backup: BackupDescription
   /** The name of the stream in the backup. */
   savedName: string
 }
 
-export type RestorePlan = {folder: string; backup: BackupDescription; file: CheckedFile}
+/** What a restore sends, and what the server makes of it. */
+export type RestorePlan = {
+  folder: string
+  /** With the configuration and state that are sent. */
+  backup: BackupDescription
+  file: CheckedFile
+  messages: Integer
+  /** The messages that the consumers deliver again, because they were not acknowledged. */
+  redeliveries: number
+  forecasts: Forecast[]
+  /** Why the restore needs --force. */
+  refusal?: CliError
+}
 
-type PrepareOptions = {
-  warn(text: string): void
+export type PlanOptions = {
+  withConsumers: boolean
+  /** The streams of the account; undefined if they cannot be listed. */
+  streams: StreamInfo[] | undefined
   signal?: AbortSignal
   progress?: boolean
 }
 
+export const listNeighbours = async (api: JetStreamApi): Promise<StreamInfo[] | undefined> =>
+  (await ifAnswered(listReachableStreams(api)))?.items
+
 /**
- * Finds what the server would refuse only after it has received the archive. The quick checks come
- * first, because validating a large archive takes time.
+ * Finds out what a restore does, before anything is sent. The quick checks come first, because
+ * reading a large archive takes time.
  *
  * @throws CliError if the archive is damaged or cannot be restored in this way (1), or another
  *   stream stores one of the subjects (8)
  */
-export async function prepareRestore(
+export async function planRestore(
   api: JetStreamApi,
-  {folder, backup, savedName}: PlannedRestore,
-  {warn, signal, progress: showProgress}: PrepareOptions,
+  request: RestoreRequest,
+  options: PlanOptions,
 ): Promise<RestorePlan> {
+  const {folder, savedName} = request
+  const {withConsumers, streams} = options
+  const isCopy = request.backup.config.name !== savedName
+  const {file, isNew} = await openArchive(request, withConsumers)
+  const {config, notes} = isCopy
+    ? await isolateCopy(api, request.backup.config, savedName)
+    : {config: request.backup.config, notes: []}
+  const backup = {...request.backup, config}
+
+  if (isNew) await checkServer(api, folder)
+  notes.push(...checkReplicas(api, config))
+  await checkSubjects(api, config)
+
+  const maxPayload = findOwnServer(api)?.max_payload
+  const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
+  await readContents(contents, {...file, isNew}, backup, options)
+
+  const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
+  const {saved, state, dropped} = contents
+  if (state && saved.some((consumer) => !consumers.includes(consumer))) {
+    file.start = await replaceConsumers(file.path, state, consumers)
+    backup.state = {...backup.state, consumer_count: consumers.length}
+  }
+
+  const {loss, descriptions} = isNew ? describeDropped(backup, contents) : estimateDropped(backup)
+  const own: Forecast = {
+    title: `Stream ${config.name}`,
+    stream: config.name,
+    loss: {...loss, unchecked: streams ? undefined : 'which streams copy from it'},
+    descriptions: [
+      ...descriptions,
+      ...notes,
+      ...aboutConsumers,
+      ...describeFollowers(backup, streams ?? []),
+    ],
+  }
+
+  return {
+    folder,
+    backup,
+    file,
+    messages: isNew ? contents.messages : backup.state.messages,
+    redeliveries: consumers.reduce(
+      (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
+      0,
+    ),
+    forecasts: [own, await forecastNewStream(api, config)],
+    refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
+  }
+}
+
+async function openArchive({folder, backup, savedName}: RestoreRequest, withConsumers: boolean) {
   const {archive, config} = backup
   const path = archivePath(folder)
-  const stats = statSync(path)
-  const {size} = stats
+  const file: CheckedFile = {path, stats: statSync(path)}
+  const {size} = file.stats
   if (archive && archive.size !== size) {
     throw new CliError(`the archive in ${folder} has ${size} bytes instead of ${archive.size}`)
   }
 
   const isNew = await isNewFormat(path)
-  const isRenamed = config.name !== savedName
-  if (isRenamed && !isNew) {
-    throw new CliError(
-      `--name needs a backup from nats-server 2.15; ${folder} is from an older server`,
-      {
-        hint: `restore it as ${savedName} on nats-server 2.15, and back it up again`,
-      },
-    )
-  }
+  const isCopy = config.name !== savedName
+  if (isNew || (!isCopy && withConsumers)) return {file, isNew}
 
-  if (isNew) await checkServer(api, folder)
-  await checkSubjects(api, config)
-
-  const bar = showProgress ? new Progress(size, 'bytes') : undefined
-  const hooks = {signal, progress: (read: number) => bar?.update(read)}
-  const checking = checkArchive({path, isNew}, backup, hooks)
-  const {pushConsumers, expired} = await checking.finally(() => bar?.finish())
-
-  const expiry = describeExpiry(backup, expired)
-  if (expiry) warn(expiry)
-  if (isRenamed) warnAboutCopy(config, savedName, pushConsumers, warn)
-  return {folder, backup, file: {path, stats}}
-}
-
-async function checkServer(api: JetStreamApi, folder: string): Promise<void> {
-  const info = await ifAnswered(accountInfo(api))
-  if (!info || (info.api?.level ?? 0) >= NEW_ARCHIVE_LEVEL) return
-
-  throw new CliError(`the backup in ${folder} needs nats-server 2.15, and the server is older`, {
-    hint: 'update the server, or publish the messages again: nats stream cat ./FOLDER --json | nats publish --ndjson --jetstream',
-  })
-}
-
-async function checkSubjects(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  const conflicts = await mapConcurrently(
-    listStoredSubjects(config),
-    CONCURRENCY,
-    async (subject) => {
-      const names = await ifAnswered(streamNames(api, subject))
-      const owner = names?.find((name) => name !== config.name)
-      return owner && `${subject} is already stored by stream ${owner}`
-    },
+  const flag = isCopy ? '--name' : '--no-consumers'
+  throw new CliError(
+    `${flag} needs a backup from nats-server 2.15; ${folder} is from an older server`,
+    {hint: `restore it as ${savedName} on nats-server 2.15, and back it up again`},
   )
-  const conflict = conflicts.find(Boolean)
-  if (!conflict) return
-
-  // Scripts search for the words and the code of the server.
-  throw new CliError(`subjects overlap with an existing stream (10065): ${conflict}`, {
-    exitCode: ExitCode.Conflict,
-    hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
-  })
 }
 
-/** A user or an import of the API may allow only restores. Then the server decides. */
-function ifAnswered<T>(request: Promise<T>): Promise<T | undefined> {
-  return request.catch((error) => {
-    if (isDenied(error) || error.exitCode === ExitCode.NoResponders) return undefined
-    throw error
-  })
+async function readContents(
+  contents: RestoredContents,
+  file: CheckedFile & {isNew: boolean},
+  backup: BackupDescription,
+  {signal, progress}: PlanOptions,
+): Promise<void> {
+  const bar = progress ? new Progress(file.stats.size, 'bytes') : undefined
+  await checkArchive(file, backup, {
+    signal,
+    progress: (read) => bar?.update(read),
+    onEntry: (entry) => contents.add(entry),
+  }).finally(() => bar?.finish())
 }
 
-function warnAboutCopy(
-  {name}: StreamConfig,
-  savedName: string,
-  pushConsumers: string[],
-  warn: (text: string) => void,
-): void {
-  if (pushConsumers.length > 0) {
-    warn(
-      `WARNING: Push consumers of ${name} deliver to the same subjects as those of ${savedName}: ${joinWithAnd(pushConsumers)}`,
-    )
+/** `Stream ORDERS: 12 messages, 2 consumers, 3 replicas` */
+export function renderPlan({backup: {config, state}, messages, redeliveries}: RestorePlan): string {
+  const parts = [
+    counted(messages, 'message'),
+    counted(state.consumer_count, 'consumer'),
+    counted(config.num_replicas || 1, 'replica'),
+  ]
+  if (redeliveries > 0) {
+    parts.push(`${counted(redeliveries, 'unacknowledged message')} to redeliver`)
   }
-  if (/^(KV|OBJ)_/.test(name)) {
-    warn(
-      `WARNING: ${name} does not work as a bucket, because its messages keep the subjects of ${savedName}`,
-    )
-  }
+  return `Stream ${config.name}: ${parts.join(', ')}`
 }
-
-/** @throws CliError (8) if there is a stream with this name */
-export async function checkAbsent(api: JetStreamApi, name: string): Promise<void> {
-  if (await ifFound(streamInfo(api, name))) throw alreadyExists(name)
-}
-
-export const alreadyExists = (name: string): CliError =>
-  new CliError(`Stream "${name}" already exists`, {
-    exitCode: ExitCode.Conflict,
-    hint: `nothing was restored; see what it holds with \`nats stream info ${name}\`. To replace it, delete the stream first: nats stream rm ${name}`,
-  })

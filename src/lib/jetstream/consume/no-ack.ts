@@ -1,0 +1,18 @@
+import {ifPermitted, type JetStreamApi} from '../api.ts'
+import type {ConsumerInfo} from '../consumers.ts'
+import {streamInfo} from '../streams.ts'
+
+/** For --no-ack: with the ack policy `none`, a delivery counts as an acknowledgement. */
+export async function warnIfDeliveryDeletes(
+  api: JetStreamApi,
+  {stream_name: stream, name, config}: ConsumerInfo,
+  warn: (text: string) => void,
+): Promise<void> {
+  if (config.ack_policy !== 'none') return
+  const info = await ifPermitted(streamInfo(api, stream))
+  if (!info || info.config.retention === 'limits') return
+
+  warn(
+    `WARNING: Consumer ${stream} > ${name}: its ack policy is none, so the stream deletes delivered messages despite --no-ack; \`nats stream cat\` reads without consuming`,
+  )
+}

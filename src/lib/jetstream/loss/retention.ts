@@ -1,0 +1,62 @@
+import {type Integer, plus} from '../../base/integers.ts'
+import {matcher} from '../../message/subject.ts'
+import type {JetStreamApi} from '../api.ts'
+import {listFilters, listReachableConsumers} from '../consumers.ts'
+import {MAX_SUBJECTS, type StreamInfo, streamSubjects} from '../streams.ts'
+import {atMost, type Loss, mergeLosses, NO_LOSS} from './loss.ts'
+
+// Messages that interest streams and work queues keep only until a server checks them again.
+
+export const NO_INTEREST = 'messages without interest'
+export const GIVEN_UP = 'messages that consumers gave up on'
+
+/** The number of messages on some subjects; all messages if there are too many subjects to count. */
+export async function countSelected(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+  selects: (subject: string) => boolean,
+): Promise<Integer> {
+  if (state.messages === 0 || Number(state.num_subjects) > MAX_SUBJECTS) return state.messages
+  const subjects = await streamSubjects(api, config.name)
+  return subjects
+    .filter(({name}) => selects(name))
+    .reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+}
+
+/**
+ * An interest stream can hold messages that no consumer selects, for example from the time when it
+ * had another retention. It can then lose all messages when its consumers change.
+ */
+export async function estimateUnwanted(api: JetStreamApi, stream: StreamInfo): Promise<Loss> {
+  const {config, state} = stream
+  if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
+
+  const {items} = await listReachableConsumers(api, config.name)
+  const filters = items.flatMap((consumer) => listFilters(consumer.config))
+  if (filters.includes('>')) return NO_LOSS
+
+  const isWanted = matcher(filters)
+  const unwanted = await countSelected(api, stream, (subject) => !isWanted(subject))
+  return unwanted > 0 ? atMost(state.messages, NO_INTEREST) : NO_LOSS
+}
+
+/** A new replica of a consumer does not know which messages failed, and takes them as acknowledged. */
+export async function estimateGivenUp(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+): Promise<Loss> {
+  if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
+
+  const {items, missing} = await listReachableConsumers(api, config.name)
+  const mayHaveFailed = items.some(
+    ({config: {max_deliver: limit = -1}, delivered}) =>
+      limit > 0 && (delivered?.stream_seq ?? 0) >= state.first_seq,
+  )
+  return mayHaveFailed || missing.length > 0 ? atMost(state.messages, GIVEN_UP) : NO_LOSS
+}
+
+/** What a stream can lose when it gets a replica on another server. */
+export async function estimateMove(api: JetStreamApi, stream: StreamInfo): Promise<Loss> {
+  const losses = [await estimateGivenUp(api, stream), await estimateUnwanted(api, stream)]
+  return mergeLosses(losses, stream.state.messages)
+}

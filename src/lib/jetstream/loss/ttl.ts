@@ -1,0 +1,34 @@
+import {findTtl} from '../../message/ttl.ts'
+import {number} from '../../output/human.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api.ts'
+import type {StreamInfo} from '../streams.ts'
+import {atMost, type Loss, NO_LOSS} from './loss.ts'
+
+/** The maximum number of messages whose headers are read. */
+const MAX_READ = 100_000
+const OLD_TTL = 'messages that have a Nats-TTL header already'
+
+/**
+ * With `allow_msg_ttl`, the TTLs of stored messages begin to apply. A stream has such messages from
+ * its sources, or from servers before 2.11.
+ */
+export async function estimateOldTtls(
+  api: JetStreamApi,
+  {config, state}: StreamInfo,
+): Promise<Loss> {
+  if (state.messages > MAX_READ) {
+    if (config.mirror || config.sources?.length) return atMost(state.messages, OLD_TTL)
+    return {...NO_LOSS, unchecked: `whether ${number(state.messages)} messages have old TTLs`}
+  }
+
+  let count = 0
+  const message: Receiver['message'] = ({headers}) => {
+    if (Number.isFinite(findTtl(headers))) count++
+  }
+
+  const {readSlice} = await import('../read/reader.ts')
+  const slice = {stream: config.name, subjects: [], start: {sequence: 1}, end: state.last_seq}
+  await readSlice(api, {...slice, headersOnly: true}, {message}, {warn() {}})
+  return atMost(count, OLD_TTL)
+}

@@ -1,0 +1,37 @@
+import {NatsCommand} from '../../../command.ts'
+import {count, Flags, lossFlags} from '../../../flags/flags.ts'
+import {
+  type Announcement,
+  type LossFlags,
+  reportForecasts,
+} from '../../../jetstream/loss/announcement.ts'
+import {type RestorePlan, renderPlan} from '../plan/plan.ts'
+
+export const restoreFlags = {
+  replicas: count({summary: 'Number of replicas, instead of that in the backup'}),
+  consumers: Flags.boolean({allowNo: true, default: true, summary: 'Restore the consumers'}),
+  ...lossFlags,
+}
+
+/** The common part of the commands that restore a stream or an account. */
+export abstract class RestoreCommand extends NatsCommand {
+  readonly impact = 'writes'
+
+  /** @throws CliError if failed messages would be lost without --force; as `announceLoss` */
+  protected announcePlans(
+    effect: string,
+    plans: RestorePlan[],
+    flags: LossFlags,
+  ): Promise<Announcement> {
+    const {notice, warn} = this
+    const forecasts = plans.flatMap((plan) => plan.forecasts)
+    if (flags['dry-run']) for (const plan of plans) this.log(renderPlan(plan))
+
+    const refusal = plans.find((plan) => plan.refusal)?.refusal
+    if (refusal && !flags.force) {
+      reportForecasts(forecasts, {notice, warn})
+      throw refusal
+    }
+    return this.announceLoss({effect, forecasts}, flags)
+  }
+}
