@@ -49,6 +49,8 @@ export type Request =
 
 /** The ID of the page that `nats help flags` shows. */
 export const CONNECTION_FLAGS = 'flags'
+/** The ID of `nats help guides`. */
+export const GUIDES = 'guides'
 
 const RUN_PLUGIN = 'plugins:run'
 const HELP_LLM = '--help-llm'
@@ -134,6 +136,7 @@ function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Reque
     return argv.some(isJson) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
   }
 
+  if (word === GUIDES) return {kind: 'help', id: GUIDES}
   if (!guides.includes(word)) return undefined
   if (rest.length > 1 || leading.some(isJson)) {
     throw new UsageError(`the guide ${word} takes no arguments or flags`, `run: nats help ${word}`)

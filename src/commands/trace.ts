@@ -54,7 +54,7 @@ export default class Trace extends NatsCommand {
 
     this.log(renderRoute(route, flags.timestamp))
     if (hops[0].error) {
-      throw new CliError(`not permitted to publish to "${subject}"`, {
+      throw new CliError(`not permitted to publish to "${subject}": ${hops[0].error}`, {
         exitCode: ExitCode.Auth,
         result: route,
       })

@@ -1,4 +1,4 @@
-import {CONNECTION_FLAGS, type Index, type Node} from '../argv.ts'
+import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
 import {examples, words} from '../lib/base/flag-words.ts'
 import {largest} from '../lib/base/integers.ts'
 import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
@@ -61,7 +61,6 @@ const GROUPS = {
     'counter',
     'dead-letters',
     'backup',
-    'backup',
     'export',
     'diff',
     'apply',
@@ -94,6 +93,7 @@ export function renderHelp(
   const read = (name: string) => JSON.parse(readFile(`help/${name}.json`))
   if (!id) return rootHelp(root, plugins)
   if (id === CONNECTION_FLAGS) return connectionHelp(read('global-flags'))
+  if (id === GUIDES) return guidesHelp()
   const node = id.split(':').reduce((above, name) => above.children[name]!, root)
   return node.id ? commandHelp(read(id.replaceAll(':', '/'))) : topicHelp(id, node)
 }
@@ -133,14 +133,18 @@ function rootHelp(root: Node, plugins: Plugin[]): Promise<Text> {
       'nats COMMAND --help   Show details and examples of a command',
       'nats --help-llm       Show help as Markdown for AI agents; also after a command',
       'nats help flags       Show the connection flags that all commands accept',
-      'nats cheat            Show example commands by topic',
+      'nats help guides      List the guides',
     ]),
-    listing(
-      'Guides',
-      Object.entries(guides).map(([name, {summary}]): Row => [`help ${name}`, summary]),
-    ),
   )
 }
+
+const guidesHelp = (): Promise<Text> =>
+  page(
+    listing(
+      'Guides',
+      Object.entries(guides).map(([name, {summary}]): Row => [`nats help ${name}`, summary]),
+    ),
+  )
 
 const connectionHelp = (globalFlags: Record<string, Flag>): Promise<Text> =>
   page(
@@ -207,8 +211,13 @@ const isCommand = ({id, hidden}: Node) => id !== undefined && !hidden
 const isTopic = ({children}: Node): boolean =>
   Object.values(children).some((child) => isCommand(child) || isTopic(child))
 
+/** They keep working, but `nats backup` has the same. */
+const OLD_BACKUP_COMMAND = /^(stream|account):(backup|restore)$/
+
 function rows({children}: Node, wanted: (node: Node) => boolean): Row[] {
-  const shown = Object.entries(children).filter(([, child]) => wanted(child))
+  const shown = Object.entries(children).filter(
+    ([, child]) => wanted(child) && !OLD_BACKUP_COMMAND.test(child.id ?? ''),
+  )
   return shown.map(([name, {summary}]) => [name, summary])
 }
 

@@ -1,5 +1,5 @@
 export const topics: Record<string, {aliases: string[]; summary: string}> = {
-  account: {aliases: ['a'], summary: 'Show and back up your account'},
+  account: {aliases: ['a'], summary: 'Show your account and its connections'},
   'account:report': {aliases: ['rep'], summary: "Report on your account's connections and usage"},
   audit: {aliases: [], summary: 'Collect and analyze server diagnostics'},
   auth: {aliases: [], summary: 'Manage operators, accounts, users and keys'},

@@ -1,7 +1,13 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {checkCompatVariable, dropRedundantFlags, type Ending} from './base/compat.ts'
+import {
+  checkCompatVariable,
+  chooseExitCode,
+  dropRedundantFlags,
+  type Ending,
+  followsGoClient,
+} from './base/compat.ts'
 import {CliError, type Described, describeError, Exit, ExitCode} from './base/errors.ts'
 import {toJson} from './base/json.ts'
 import {Codecs} from './codecs/codecs.ts'
@@ -147,9 +153,17 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (error instanceof Exit) return error.exitCode
     if (this.connections?.isUsed) await (await import('./jetstream/explain.ts')).explain(error)
     const described = describeError(error)
+    const system = this.connections?.unusedSystemContext
+    if (system && described.exitCode === ExitCode.Auth) {
+      described.hint = `the context ${system} has the system account: add --context ${system}`
+    }
+
+    const exitCode = this.toExitCode(described)
+    const ending = {exitCode, command: this.ctor.id, kind: (error as CliError | undefined)?.kind}
+    const label = chooseExitCode(ending) === ExitCode.Done ? 'warning:' : 'error:'
     const {printError} = await import('./output/stdout.ts')
-    await printError(described, this.globals.trace)
-    return this.toExitCode(described)
+    await printError(described, this.globals.trace, label)
+    return exitCode
   }
 
   protected toExitCode({exitCode}: Described): number {
@@ -174,6 +188,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       refuseEmpty(parsed.raw, options.flags ?? {}, options.args ?? {})
       dropEmpty(parsed.flags, options.flags ?? {})
       dropRedundantFlags(this.ctor.id, parsed.flags, this.warn)
+      if (followsGoClient()) {
+        const {handleDifferences} = await import('./flags/go-differences.ts')
+        handleDifferences(this.ctor.id, parsed, this.warn)
+      }
       refuseContradictions(parsed.flags, ...(this.constructor as typeof NatsCommand).contradictions)
       this.useFlags(parsed.flags as GlobalFlags)
       useColorScheme(

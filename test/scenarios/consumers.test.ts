@@ -52,8 +52,16 @@ const behind: Scenario = {
     startWorker(client, 'ORDERS', 'SLOW', 10)
   },
   reports: {
-    doctor: [/WARNING Consumers that are behind/, /SLOW of ORDERS/, GROWING, /→ nats lint/],
-    lint: [GROWING, /no limit deletes them at this rate\n {2}→ nats consumer info ORDERS SLOW/],
+    doctor: [
+      /WARNING Consumers that are behind/,
+      /SLOW of ORDERS/,
+      GROWING,
+      /→ nats stream cat ORDERS --consumer SLOW --limit 5 # as a user of account APP/,
+    ],
+    lint: [
+      GROWING,
+      /no limit deletes them at this rate\n {2}→ nats stream cat ORDERS --consumer SLOW/,
+    ],
     unhealthy: [/ORDERS .* SLOW /, GROWING, /Run `nats lint`/],
     browse: [/WARNING: SLOW is [\d,]+ messages behind and growing/],
   },
@@ -180,8 +188,68 @@ const paused: Scenario = {
   },
 }
 
+const missed: Scenario = {
+  name: 'a burst deleted messages before a consumer read them',
+  async begin({client}) {
+    await client.createStream('ORDERS', {max_msgs: 100})
+    await addConsumer(client, 'ORDERS', 'NEW')
+    await client.storeNumbers('orders.new', 1000)
+  },
+  reports: {
+    doctor: [/CRITICAL Consumers that missed messages/, /has missed 900 messages/],
+    lint: [/ORDERS > NEW: has missed 900 messages/],
+    unhealthy: [/has missed 900 messages/],
+    browse: [/NEW has missed 900 messages/],
+  },
+  async end({client}) {
+    startWorker(client, 'ORDERS', 'NEW', 3000)
+  },
+}
+
+const AHEAD = /is at sequence 499, but the stream ends at 5/
+
+const ahead: Scenario = {
+  name: 'a consumer is ahead of its stream',
+  async begin({client}) {
+    await client.createStream('ORDERS')
+    await addConsumer(client, 'ORDERS', 'NEW')
+    await client.api('CONSUMER.RESET.ORDERS.NEW', {seq: 500})
+    await client.storeNumbers('orders.new', 5)
+  },
+  reports: {
+    doctor: [AHEAD],
+    lint: [AHEAD, /→ nats consumer reset ORDERS NEW --from /],
+    unhealthy: [AHEAD],
+    browse: [AHEAD],
+  },
+  async end({app}) {
+    expect(await app('consumer reset ORDERS NEW --from 1h --force')).toMatchObject({code: 0})
+    expect((await app('consumer next ORDERS NEW --count 5 --raw')).stdout).toBe('0\n1\n2\n3\n4\n')
+  },
+}
+
+const unconnected: Scenario = {
+  name: 'a source has never connected',
+  async begin({client}) {
+    await client.createStream('ALL', {sources: [{name: 'ORDERS', external: {api: '$JS.typo.API'}}]})
+  },
+  reports: {
+    doctor: [/Mirrors and sources that do not receive/, /→ check the name, domain/],
+    lint: [/ALL: (has never heard|cannot copy) from ORDERS/],
+    unhealthy: [],
+    browse: [/(has never heard|cannot copy) from ORDERS/],
+  },
+  async verify({app}) {
+    const {stdout, code} = await app('server check stream --stream ALL --lag-critical 10')
+    expect([code, stdout]).toEqual([2, expect.stringContaining('1 source never connected: ORDERS')])
+  },
+}
+
 testScenarios([
   healthy,
+  missed,
+  ahead,
+  unconnected,
   behind,
   overtaken(
     'a message limit deletes unread messages',

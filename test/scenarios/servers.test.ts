@@ -1,3 +1,4 @@
+import {stripVTControlCharacters} from 'node:util'
 import {expect} from 'vitest'
 import {temporaryFolder} from '../support/lifetime.ts'
 import {findFirstCommand, leadsWithDeletion} from '../support/program/advice.ts'
@@ -44,12 +45,19 @@ async function verifyWithBothContexts(setup: Setup): Promise<void> {
   const own = await nats('server doctor --context dev --timeout 2s', options)
   expect(own.stdout).toMatch(offline)
   expect(own.stdout).toContain('accounts other than APP: the system account cannot see')
-  expect(own.stdout).toContain('→ nats server list --context dev-sys\n')
+  const json = await nats('server doctor --context dev --timeout 2s --json', options)
+  expect(json.stdout).toContain('"nats server list --context dev-sys"')
   expect(own.code).toBe(2)
 
   const system = await nats('server doctor --context dev-sys --timeout 2s', options)
   expect(system.stdout).toMatch(offline)
-  expect(system.stdout).toContain('→ nats lint --check leader --context dev\n')
+
+  const small = {cols: 80, rows: 24}
+  const line = 'server doctor --context dev --timeout 2s'
+  const {stdout} = await nats.inTerminal(line, {...small, ...options}).done
+  const lines = stripVTControlCharacters(stdout).trimEnd().split(/\r?\n/)
+  expect(lines[0]).toBe('CRITICAL N3 is down')
+  expect(lines.filter((text, row) => text.length > 80 || row >= 23)).toEqual([])
 
   const given = await nats('server doctor --context dev --user app --password p', options)
   expect(given.stderr).toContain('this command needs a system account user')
@@ -82,8 +90,8 @@ testScenarios([
     },
     reports: {
       ...SHARED_REPORTS,
-      doctor: [/CRITICAL Servers that do not answer\n.*\n {2}N3: /, AT_RISK, UNSEEN],
-      lint: [/BILLS: is offline while N3 is down\n {2}→ nats server doctor/, REPLICA],
+      doctor: [/^CRITICAL N3 is down\n {2}N3: /, AT_RISK, UNSEEN],
+      lint: [/BILLS: is offline while N3 is down\n {2}→ start the servers/, REPLICA],
     },
     async verify(setup) {
       await expectSafeActions(setup.nats('server doctor --json --timeout 2s'))

@@ -7,25 +7,32 @@ import {pickBoth} from '../../lib/jetstream/consumers.ts'
 import {forecastLoss} from '../../lib/jetstream/loss/forecast.ts'
 import {resetConsumer} from '../../lib/jetstream/loss/requests.ts'
 import {all, consumerArgs} from '../../lib/jetstream/pick.ts'
+import {findSequence} from '../../lib/jetstream/read/find-sequence.ts'
+import {positionFlag} from '../../lib/jetstream/read/position.ts'
 import {checkFeatures} from '../../lib/jetstream/requirements.ts'
 import {streamInfo} from '../../lib/jetstream/streams.ts'
 import {counted} from '../../lib/output/human.ts'
 
 export default class ConsumerReset extends NatsCommand {
   readonly impact = 'deletes'
-  static override summary = 'Reset a consumer to an earlier sequence'
+  static override summary = 'Reset a consumer to a sequence or time'
   static override description =
-    'Without --sequence, delivery continues after the last acknowledged message (the ack floor), and pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
+    'Without --sequence or --from, delivery continues after the last acknowledged message (the ack floor), and pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
   static override examples = examples(
     'ORDERS DISPATCH --force',
     'ORDERS DISPATCH --sequence 5 --force',
+    'ORDERS DISPATCH --from 2h --force',
   )
   static override args = consumerArgs
   static override flags = {
     all,
     sequence: sequence({summary: 'Stream sequence of the next message to deliver'}),
+    from: positionFlag({
+      summary: 'Deliver from this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',
+    }),
     ...confirmation,
   }
+  static override contradictions = [{sequence: ['from']}]
 
   async run() {
     const {args, flags} = await this.parse(ConsumerReset)
@@ -38,15 +45,18 @@ export default class ConsumerReset extends NatsCommand {
     })
     await checkFeatures(api, [{what: 'the reset of a consumer', version: '2.14.0'}])
     const title = `Consumer ${stream} > ${consumer}`
+    const next = flags.from
+      ? await findSequence(api, stream, flags.from, this.warn)
+      : flags.sequence
     const reset = {
       kind: 'consumer',
       stream,
       consumer,
       action: 'reset',
-      sequence: flags.sequence,
+      sequence: next,
     } as const
     const forecasts = [await forecastLoss(api, title, reset)]
-    if (flags.sequence) await this.warnOfSkipped(api, title, stream, flags.sequence)
+    if (next) await this.warnOfSkipped(api, title, stream, next)
     const announcement = await this.confirmChange({effect: `reset the ${title}`, forecasts}, flags)
 
     const info = await resetConsumer(api, reset, announcement)

@@ -2,7 +2,8 @@ import {CliError, ExitCode} from '../../lib/base/errors.ts'
 import {quoteForShell} from '../../lib/base/text.ts'
 import {NatsCommand} from '../../lib/command.ts'
 import {count, durationLimit, examples, sizeLimit, withFallbacks} from '../../lib/flags/flags.ts'
-import {ApiError} from '../../lib/jetstream/api.ts'
+import {fitMaxBytes} from '../../lib/jetstream/account-limits.ts'
+import {ApiError, ifPermitted} from '../../lib/jetstream/api.ts'
 import {newStream} from '../../lib/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '../../lib/jetstream/dead-letter-streams.ts'
 import {
@@ -13,6 +14,7 @@ import {
   OF_CONSUMERS,
 } from '../../lib/jetstream/dead-letters.ts'
 import {createStream} from '../../lib/jetstream/make-stream.ts'
+import {accountInfo} from '../../lib/jetstream/requirements.ts'
 import type {StreamInfo} from '../../lib/jetstream/streams.ts'
 import {covers} from '../../lib/message/subject.ts'
 import {counted} from '../../lib/output/human.ts'
@@ -70,6 +72,7 @@ Any other stream with the same subjects works as well, for example one in a file
       {},
     )
 
+    const account = (await ifPermitted(accountInfo(api))) ?? {}
     const create = (replicas: number) =>
       createStream(
         api,
@@ -78,7 +81,7 @@ Any other stream with the same subjects works as well, for example one in a file
           description: 'Messages that consumers gave up on',
           subjects: DEAD_LETTER_SUBJECTS,
           max_age: flags['max-age'] ?? MONTH,
-          max_bytes: flags['max-bytes'] ?? SIZE,
+          max_bytes: flags['max-bytes'] ?? fitMaxBytes(account, {num_replicas: replicas}, SIZE),
           num_replicas: replicas,
         },
         announcement,

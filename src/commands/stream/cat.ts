@@ -25,6 +25,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     'ORDERS',
     'ORDERS --from 2h --subject "orders.eu.>" --raw',
     'ORDERS --last 10 --follow',
+    'ORDERS --consumer DISPATCH --limit 5',
     './orders-backup --from 2 --to 4 --json',
     'ORDERS --json | <%= config.bin %> --context other publish --ndjson',
   )

@@ -15,6 +15,8 @@ import type {Announcement} from '../../lib/jetstream/loss/announcement.ts'
 import {countPurged} from '../../lib/jetstream/loss/purge.ts'
 import {type PurgeSelection, purgeStream} from '../../lib/jetstream/loss/requests.ts'
 import {pickOptions, pickStream} from '../../lib/jetstream/pick.ts'
+import {findSequence} from '../../lib/jetstream/read/find-sequence.ts'
+import {positionFlag} from '../../lib/jetstream/read/position.ts'
 import {checkAsShown, checkDeletable} from '../../lib/jetstream/remove.ts'
 import {type StreamInfo, streamInfo} from '../../lib/jetstream/streams.ts'
 import {checkSubject} from '../../lib/message/subject.ts'
@@ -31,10 +33,12 @@ type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 export default class StreamPurge extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete messages, but keep the stream'
-  static override description = `${PATTERNS} --subject, --seq and --keep apply to each stream.`
+  static override description =
+    `${PATTERNS} --subject, --seq, --before and --keep apply to each stream.`
   static override examples = examples(
     'ORDERS --keep 100 --force',
     'ORDERS --subject "orders.eu.>" --force',
+    'ORDERS --before 7d --force',
     "'TEST_*' --dry-run",
   )
   static override args = {stream: streamsArg}
@@ -43,9 +47,12 @@ export default class StreamPurge extends BulkCommand {
     ...confirmation,
     subject: text('SUBJECT', 'Delete only messages on this subject (wildcards allowed)'),
     seq: sequence({summary: 'Delete messages below this sequence'}),
+    before: positionFlag({
+      summary: 'Delete messages before this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',
+    }),
     keep: sequence({helpValue: 'MESSAGES', summary: 'Keep this many of the newest messages'}),
   }
-  static override contradictions = [{seq: ['keep']}]
+  static override contradictions = [{seq: ['keep', 'before'], before: ['keep']}]
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Purged | Purged[]> {
@@ -54,20 +61,23 @@ export default class StreamPurge extends BulkCommand {
     refuseAll(words, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
-    const selection = {filter: flags.subject, seq: flags.seq, keep: flags.keep}
-    const options = {...selection, force: flags.force}
+    const {subject: filter, before, keep, force} = flags
 
-    const count = (info: StreamInfo) => {
-      checkDeletable([info.config], 'deny_purge')
-      return countPurged(api, info, selection, this.warn)
+    const plan = async (info: StreamInfo, isCounted = true) => {
+      if (isCounted) checkDeletable([info.config], 'deny_purge')
+      const seq = before ? await findSequence(api, info.config.name, before, this.warn) : flags.seq
+      const selection = {filter, seq, keep}
+      const count = isCounted ? await countPurged(api, info, selection, this.warn) : 0
+      return {count, step: this.purge(api, info, count, {...selection, force})}
     }
 
     if (await selectsMultipleStreams(api, words)) {
       const streams = await selectStreams(api, words, {all: flags.all, notice: this.notice})
-      const counts = await mapConcurrently(streams, CONCURRENCY, count)
+      const plans = await mapConcurrently(streams, CONCURRENCY, (info) => plan(info))
+      const counts = plans.map(({count}) => count)
       const total = counts.reduce(plus, 0)
       const effect = `purge ${counted(total, 'message')} from ${counted(streams.length, 'stream')}`
-      const steps = streams.map((info, i) => this.purge(api, info, counts[i]!, options))
+      const steps = plans.map(({step}) => step)
       const table = renderSelected(streams, counts)
       return this.changeSeveral(
         {table, effect, streams: steps.map(({name}) => name), isChange: total > 0, steps},
@@ -77,10 +87,9 @@ export default class StreamPurge extends BulkCommand {
 
     const info = await streamInfo(api, await pickStream(api, words[0], pickOptions(flags)))
     // Counting can take long, and --force does not show the number.
-    const expected = flags.force && !flags['dry-run'] ? 0 : await count(info)
+    const {count: expected, step} = await plan(info, !force || flags['dry-run'] === true)
     const effect = `purge ${counted(expected, 'message')} from ${info.config.name}`
 
-    const step = this.purge(api, info, expected, options)
     const run = async (announcement: Announcement) => {
       const result = await step.run(announcement)
       this.log(`\n${renderStreamState(result)}`)

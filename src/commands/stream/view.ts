@@ -17,7 +17,9 @@ import {readSlice} from '../../lib/jetstream/read/reader.ts'
 import {Translation} from '../../lib/message/program.ts'
 import {askYes} from '../../lib/output/ask.ts'
 import {isInputTerminal, isOutputTerminal} from '../../lib/output/terminal.ts'
+import {findUnfinished} from '../../lib/stream/consumer-range.ts'
 import {
+  consumerFlag,
   MessageWriter,
   resolveSlice,
   type StoredRecord,
@@ -43,10 +45,11 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     translate: filterFlag('COMMAND', 'Command that converts each body, run without a shell'),
     subject: filterFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+    consumer: consumerFlag,
     ...printFlags,
   }
   static override contradictions = [
-    {id: ['since'], translate: ['decode', 'schema']} as const,
+    {id: ['since'], consumer: ['id', 'since', 'subject'], translate: ['decode', 'schema']} as const,
     PRINT_CONTRADICTIONS,
   ]
 
@@ -72,8 +75,12 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const writer = new MessageWriter(stream, printing)
 
-    let from: Position =
+    const start: Position =
       flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
+    let {subject, from} =
+      flags.consumer === undefined
+        ? {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
+        : await findUnfinished(api, stream, flags.consumer, this.warn)
     for (;;) {
       const page: StreamMessage[] = []
       const message: Receiver['message'] = (frame, delivery) => {
@@ -82,7 +89,6 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         return page.push(stored) === size
       }
 
-      const subject = flags.subject === undefined ? [] : [flags.subject]
       const slice = await resolveSlice(api, stream, {subject, from}, this.warn)
       if (slice) await readSlice(api, slice, {message}, {warn: this.warn})
 

@@ -23,8 +23,7 @@ export type Ending = {
   signalCode?: number
 }
 
-const {Done, Failed, NotFound, Auth, Unreachable, Timeout, NoResponders, Partial, Different} =
-  ExitCode
+const {Done, Failed, NotFound, NoResponders, Partial, Different} = ExitCode
 const CRITICAL = 2
 const LAST_CODE_WITHOUT_SIGNAL = 128
 
@@ -37,7 +36,6 @@ const SUCCESSES: [command: RegExp, results: (number | EndingKind)[]][] = [
   [/^(schema:validate|server:mappings)$/, ['finding']],
   [/^server:(stream-check|consumer-check|report:downgrade)$|^audit:analyze$/, [Different, Partial]],
   [/^server:(list|ping|report:.+|request:(?!profile|kick).+)$|^account:report:/, [Partial]],
-  [/^rtt$/, [Auth, Unreachable, Timeout, Partial]],
   [/^server:request:(?!profile|kick)|^service:ping$/, [NotFound]],
   [/^trace$/, [NoResponders]],
 ]

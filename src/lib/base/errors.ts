@@ -185,13 +185,18 @@ function describeExpected(error: Thrown): Described | undefined {
           ? 'replies arrive there: set a prefix you may subscribe to with --inbox-prefix or in the context'
           : 'request the permission, or use other credentials (--context, --creds, --user)'
       const action = isSubscription ? 'subscribe to' : 'publish to'
-      return {message: `not permitted to ${action} "${subject}"`, hint, exitCode: Auth}
+      // Scripts search for the words of the server.
+      return {
+        message: `not permitted to ${action} "${subject}": Permissions Violation for ${isSubscription ? 'Subscription' : 'Publish'}`,
+        hint,
+        exitCode: Auth,
+      }
     }
     case 'AuthorizationError':
     case 'UserAuthenticationExpiredError': {
       const hint =
         'check the credentials; `nats context explain` shows which are used and where they come from'
-      return {message: message.toLowerCase(), hint, exitCode: Auth}
+      return {message, hint, exitCode: Auth}
     }
     case 'NoResponders':
       return {message, hint: 'nothing listens on that subject', exitCode: NoResponders}

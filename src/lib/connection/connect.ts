@@ -8,7 +8,13 @@ import {isFromServer} from '../wire/fault.ts'
 import {closeReason, isConnected} from '../wire/internals.ts'
 import {formatUrl, hostAndPort, type Server} from '../wire/server.ts'
 import {chooseLogin, type Login} from './auth.ts'
-import {type ConnectionFailure, connectionError, explainFailure, refusesLogin} from './failure.ts'
+import {
+  type ConnectionFailure,
+  connectionError,
+  explainFailure,
+  HTTP_HINT,
+  refusesLogin,
+} from './failure.ts'
 import {isRefusal} from './flush.ts'
 import {withSecrets} from './location.ts'
 import {parseProxy} from './proxy.ts'
@@ -62,6 +68,8 @@ async function createAuthenticator(login: Login, settings: Settings): Promise<Au
   return (nonce) => ({user, pass, auth_token, ...sign?.(nonce)}) as ReturnType<Authenticator>
 }
 
+const HTTP_NOTICE_MS = 300
+
 /**
  * Connects to the first server that accepts, in random order. Afterwards it reconnects to any of
  * them forever, unless a server refuses the credentials.
@@ -74,8 +82,12 @@ export async function openConnection(
   const failures: ConnectionFailure[] = []
   for (const server of shuffled(prepared.servers)) {
     const client = new Client(prepared, server)
+    // An HTTP server waits for a request, so the attempt would only end with the timeout.
+    const notice = server.isHttp
+      ? setTimeout(events.warn, HTTP_NOTICE_MS, `No answer yet; ${HTTP_HINT}`)
+      : undefined
     try {
-      const connection = await client.connect()
+      const connection = await client.connect().finally(() => clearTimeout(notice))
       await follow(client, prepared, events)
       return connection
     } catch (error) {

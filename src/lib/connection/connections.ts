@@ -54,6 +54,8 @@ export class Connections {
   private connection?: Promise<NatsConnection>
   /** What the command acts on, once it has connected: the context, or else the server. */
   target?: string
+  /** The context that has the system account, if the command needs that and did not use it. */
+  unusedSystemContext?: string
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
@@ -120,17 +122,32 @@ export class Connections {
   }
 
   /**
-   * The connection for requests to all servers. Inside of `server exec`, it is one to the system
-   * account, which `connect` then returns too, unless it was called before.
+   * The connection for requests to all servers. Inside of `server exec`, or with a context NAME-sys,
+   * it is one to the system account, which `connect` then returns too, unless it was called before.
    */
   async connectSystem(): Promise<NatsConnection> {
     const {withSystemLogin} = await import('./exec-login.ts')
-    const settings = withSystemLogin(await this.settings())
+    const settings = withSystemLogin(await this.settings()) ?? (await this.loadSystemContext())
     if (!settings) return this.connect()
 
     const connection = this.open(settings)
     this.connection ??= connection
     return connection
+  }
+
+  /** A change is only made as the user that was asked for. */
+  private async loadSystemContext(): Promise<Settings | undefined> {
+    const {findSystemContext, hasOwnLogin} = await import('./context/partner.ts')
+    const own = await this.settings()
+    const name = hasOwnLogin(own) ? undefined : findSystemContext(own)
+    if (name === undefined) return undefined
+    if (this.options.change) {
+      this.unusedSystemContext = name
+      return undefined
+    }
+
+    this.options.events.warn(`Using the context ${name}, which has the system account`)
+    return this.loadSettings(name)
   }
 
   /** Opens another connection. */

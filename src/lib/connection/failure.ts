@@ -25,6 +25,8 @@ type Explanation = [problem: string, hint: string, exitCode?: number]
 const {Auth, Timeout, Unreachable} = ExitCode
 const FORBIDDEN = 403
 const PROXY_LOGIN_REQUIRED = 407
+export const HTTP_HINT =
+  'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
 const CHECK_LOG = 'check the log of the server'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
@@ -33,7 +35,8 @@ export function explainFailure(attempt: Attempt): ConnectionFailure {
   const from = source.from === 'context' ? ` (context "${source.name}")` : ''
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
   const server = `${formatUrl(attempt.server)}${from}`
-  return {server, problem, hint: hint + suggestProxy(attempt), exitCode}
+  const isHttpPort = attempt.server.isHttp && attempt.stage === 'info'
+  return {server, problem, hint: isHttpPort ? HTTP_HINT : hint + suggestProxy(attempt), exitCode}
 }
 
 /** Scripts have HTTPS_PROXY set for other programs, so it is not used. */

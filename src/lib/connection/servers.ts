@@ -58,6 +58,7 @@ function parseServer(text: string, where: string): Server {
     path: scheme.startsWith('ws') ? tail : '',
   }
 
+  if (lower === 'http' || lower === 'https') server.isHttp = true
   if (at > 0) {
     try {
       const [user, password] = splitAt(authority.slice(0, at), authority.slice(0, at).indexOf(':'))

@@ -11,6 +11,7 @@ import {
 import {counted, number} from '../output/human.ts'
 import type {Text} from '../output/sanitize.ts'
 import type {Servers} from '../system/servers.ts'
+import {findCause} from './cause.ts'
 import {ACCOUNT_RULES, RULES, type StreamRule} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
@@ -31,6 +32,7 @@ type Check = {
   title: string
   /** The effect of the problem, if the title does not say it. */
   why?: string
+  action?: string
   more: string
   find: (system: System, thresholds: Thresholds) => Violation[]
 }
@@ -43,11 +45,12 @@ const warning = check('warning')
 
 /** A check of `lint`, for the streams of all accounts. */
 function ofStreams(check: StreamRule): Check {
-  const {severity, title, why} = RULES[check]
+  const {severity, title, why, action} = RULES[check]
   return {
     severity,
     title,
     why,
+    action,
     more: 'nats lint',
     find: (system) => rules.problemsOfStreams(system, check),
   }
@@ -66,7 +69,7 @@ export const CHECKS = {
   ),
   gateways: critical('Missing gateway connections', 'report gateways', rules.missingGateways),
   meta: critical(
-    'JetStream without a quorum: streams and consumers cannot be created or changed',
+    'JetStream without a leader: streams and consumers cannot be created or changed',
     'report jetstream',
     ({meta}) =>
       [...meta].flatMap(([domain, group]) =>
@@ -74,7 +77,7 @@ export const CHECKS = {
       ),
   ),
   streams: critical(
-    'Streams without a quorum: they neither store nor deliver messages',
+    'Streams without a leader: they neither store nor deliver messages',
     'stream-check',
     ({streams}) =>
       streams.flatMap((stream) => rules.withoutQuorum(formatStreamTitle(stream), stream)),
@@ -89,6 +92,8 @@ export const CHECKS = {
   leader: ofStreams('leader'),
   blocked: ofStreams('blocked'),
   lost: ofStreams('lost'),
+  skipped: ofStreams('skipped'),
+  ahead: ofStreams('ahead'),
   interest: ofStreams('interest'),
   'work-queue': ofStreams('work-queue'),
   copies: ofStreams('copies'),
@@ -177,6 +182,29 @@ export const CHECKS = {
 
 export type CheckName = keyof typeof CHECKS
 
+const ELECTION =
+  'an election ends within seconds, so run this again; otherwise check the logs of the members'
+
+/** What to check outside, for the problems of servers. The JSON has a command that shows details. */
+const ACTIONS: {[check in CheckName]?: string} = {
+  routes: 'check `routes` in their configurations, and the firewall for the cluster port',
+  gateways: 'check `gateways` in its configuration, and the firewall for the gateway port',
+  meta: ELECTION,
+  streams: ELECTION,
+  health: 'read the log of the server',
+  members: 'check the disk, CPU and network of the server',
+  replicas: 'check the disk, CPU and network of the server',
+  storage: 'lower the limits of streams, or raise max_file_store or max_memory_store',
+  accounts: 'lower the limits of its streams, or raise those of the account',
+  connections: 'raise max_connections, or find the clients that do not close theirs',
+  certificates: 'renew them, then run `nats server config reload`',
+  api: 'find the clients that create or list streams and consumers in a loop',
+  clocks: 'check NTP on these machines',
+  folders: 'give each server a store_dir of its own, and move old data away',
+  versions: 'finish the upgrade, one server at a time',
+  monitoring: 'set `http` to an address like 127.0.0.1:8222, or block the port',
+}
+
 /**
  * @throws CliError when no server returns its variables: this is not a system account (4), or none
  *   answers in time (6)
@@ -221,12 +249,12 @@ export function diagnose(
   advice = ADVICE,
 ): Diagnosis {
   const found = checks.flatMap((check) => {
-    const {find, severity: usual, more: command}: Check = CHECKS[check]
+    const {find, severity: usual, more}: Check = CHECKS[check]
     return find(system, thresholds).map(({severity = usual, ...problem}) => ({
       check,
       severity,
       ...problem,
-      command,
+      command: problem.command ?? more,
     }))
   })
 
@@ -257,7 +285,8 @@ export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContex
   const add = <T extends {command: string}>(item: T): T => {
     const context = item.command.startsWith('nats server ') ? system : account
     if (context === undefined) return item
-    return {...item, command: `${item.command} --context ${quoteForShell(context)}`}
+    const flag = `--context ${quoteForShell(context)}`
+    return {...item, command: item.command.replace(/ && | # |$/g, (end) => ` ${flag}${end}`)}
   }
   return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
 }
@@ -275,5 +304,10 @@ export function renderDiagnosis({
     counted(streams, 'stream'),
     counted(checks.length, 'check'),
   ]
-  return renderFindings(findings, CHECKS, scope.join(', '), notes, not_checked)
+  const texts = Object.entries<Check>(CHECKS).map(([name, check]) => [
+    name,
+    {...check, action: check.action ?? ACTIONS[name as CheckName]},
+  ])
+  const more = {notes, unchecked: not_checked, cause: findCause(findings)}
+  return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)
 }

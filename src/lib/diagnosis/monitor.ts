@@ -15,6 +15,7 @@ import {
   countLimit,
   demand,
   expectCount,
+  formatNames,
   merged,
   orientLimits,
   readFollower,
@@ -171,10 +172,20 @@ function checkSources({mirror, sources}: StreamInfo, thresholds: StreamThreshold
 
   const own = Array.isArray(sources) ? sources : []
   const copied = mirror ? [mirror] : own
-  const {statuses, lagged, inactive} = checkFollowers('source', copied.map(readFollower), {
-    lag,
-    silence,
-  })
+  const followers = copied.map(readFollower)
+  const {statuses: found, lagged, inactive} = checkFollowers('source', followers, {lag, silence})
+
+  // The lag of a source that has never connected is not 0, but unknown.
+  const unheard = followers.filter((one) => one.silence === Infinity).map(({name}) => name)
+  const statuses = found.filter(({level}) => level !== 'ok' || unheard.length === 0)
+  if (lag && !silence && unheard.length > 0) {
+    statuses.push(
+      demand(
+        false,
+        `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`,
+      ),
+    )
+  }
   const isWatched = Boolean(lag || silence)
 
   return {

@@ -3,6 +3,7 @@ import {limitReports, unrecorded} from '../jetstream/dead-letters.ts'
 import type {Violation} from '../output/findings.ts'
 import {bytes, counted, duration, serverClock} from '../output/human.ts'
 import type {StreamRule} from './lint/rules.ts'
+import {formatFix} from './lint/setup.ts'
 import {
   describeCertificate,
   describeSpace,
@@ -231,7 +232,10 @@ export function withoutQuorum(object: string, group: RaftGroup): Violation[] {
   const {online, quorum} = countMembers(group)
   if (leader && online >= quorum) return []
   const count = `${online} of ${counted(size, 'member')} online, ${quorum} needed`
-  return [{object, evidence: leader ? count : `no leader, ${count}`}]
+  if (online < quorum) return [{object, evidence: leader ? count : `no leader, ${count}`}]
+
+  const evidence = `is electing a leader: ${online} of ${counted(size, 'member')} online, which is a quorum`
+  return [{object, evidence, severity: 'warning'}]
 }
 
 /** `offline, last seen 12s ago` */
@@ -333,7 +337,8 @@ export function wrongFolders({servers, routes, meta}: System): Violation[] {
 const problemsOfStream = (stream: SystemStream, check: StreamRule): Violation[] =>
   stream.problems
     .filter((problem) => problem.check === check)
-    .map(({consumer, evidence, severity}) => ({
+    .map(({consumer, evidence, severity, fix}) => ({
+      command: fix && `${formatFix(fix)} # as a user of account ${stream.account}`,
       object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),
       evidence,
       severity,

@@ -3,6 +3,7 @@ import {CliError, ExitCode} from '../base/errors.ts'
 import {nearest} from '../base/flag-words.ts'
 import {within} from '../base/timer.ts'
 import {counted} from '../output/human.ts'
+import {LIMIT_HINTS} from './account-limits.ts'
 import {ApiError, findRefusedRequest, isOffline, type JetStreamApi} from './api.ts'
 import {accountInfo, listTiers} from './requirements.ts'
 import {streamInfo, streamNames} from './streams.ts'
@@ -36,6 +37,11 @@ export async function explain(error: unknown): Promise<void> {
 
   const {api, subject, payload} = request
   const [, stream = '', consumer = ''] = NAMES.exec(subject) ?? []
+  const suggest = LIMIT_HINTS.get(error.errCode)
+  if (suggest && /\.(CREATE|UPDATE)\./.test(subject)) {
+    error.hint ??= suggest(await inTime(accountInfo(api)), payload ?? {})
+  }
+
   switch (error.errCode) {
     case STREAM_NOT_FOUND: {
       add(error, stream)

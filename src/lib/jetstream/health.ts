@@ -16,6 +16,8 @@ export type HealthCheck =
   | 'lagging-replicas'
   | 'stuck-moves'
   | 'no-client'
+  | 'skipped'
+  | 'ahead'
   | 'behind'
   | 'stuck-messages'
   | 'redelivered'

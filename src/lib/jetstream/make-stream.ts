@@ -1,19 +1,19 @@
 import {CliError, ExitCode, UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {parseNanoseconds} from '../base/units.ts'
-import {ApiError, explainFailure, type JetStreamApi, type Json} from './api.ts'
+import {DEFAULT_MAX_BYTES, fitMaxBytes} from './account-limits.ts'
+import {ApiError, explainFailure, ifPermitted, type JetStreamApi, type Json} from './api.ts'
 import {configNeeds, differences, type Fields} from './config/fields.ts'
 import {withoutServerMetadata} from './config/metadata.ts'
 import {defaultWindow, STREAM_FIELDS} from './config/stream-fields.ts'
 import type {Announcement} from './loss/announcement.ts'
 import {deleteStream, sendNewStream, sendStreamUpdate} from './loss/requests.ts'
 import {checkName} from './name.ts'
-import {checkFeatures, ignored} from './requirements.ts'
+import {accountInfo, checkFeatures, ignored} from './requirements.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from './streams.ts'
 
 /** "account requires a stream config to have max bytes set" */
 const MAX_BYTES_REQUIRED = 10113
-export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024
 
 /** "stream name already in use with a different configuration" */
 const NAME_IN_USE = 10058
@@ -67,9 +67,10 @@ export async function createStream(
       if (
         chooseLimit &&
         error.errCode === MAX_BYTES_REQUIRED &&
-        whole.max_bytes !== DEFAULT_MAX_BYTES
+        Number(whole.max_bytes ?? 0) <= 0
       ) {
-        return create({...whole, max_bytes: DEFAULT_MAX_BYTES})
+        const account = (await ifPermitted(accountInfo(api))) ?? {}
+        return create({...whole, max_bytes: fitMaxBytes(account, whole, DEFAULT_MAX_BYTES)})
       }
 
       throw error

@@ -10,6 +10,8 @@ import type {StreamConfig, StreamInfo} from './streams.ts'
  * have stalled.
  */
 const STALLED_MS = 30_000
+/** The time in which a new stream reaches its origins. */
+const CONNECT_MS = 3000
 
 /** Finds present and imminent problems of a stream. */
 export const streamProblems = (info: StreamInfo): HealthProblem[] => [
@@ -65,7 +67,9 @@ export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
   return problems
 }
 
-function replication({mirror, sources}: StreamInfo): HealthProblem[] {
+function replication(info: StreamInfo): HealthProblem[] {
+  const {mirror, sources, created} = info
+  const hadTime = isTime(created) && serverClock(info) - Date.parse(created) > CONNECT_MS
   return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap(
     ({name, error, lag = 0, active = -1}) => {
       if (error) {
@@ -78,9 +82,8 @@ function replication({mirror, sources}: StreamInfo): HealthProblem[] {
         return [warning('mirrors', `has not heard from ${name} for ${duration(silent)}${behind}`)]
       }
 
-      return active < 0 && lag > 0
-        ? [warning('mirrors', `has never heard from ${name}${behind}`)]
-        : []
+      const isUnheard = active < 0 && (lag > 0 || hadTime)
+      return isUnheard ? [warning('mirrors', `has never heard from ${name}${behind}`)] : []
     },
   )
 }

@@ -1,3 +1,4 @@
+import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '../base/compat.ts'
 import {CliError} from '../base/errors.ts'
 import {parseJson, toJson} from '../base/json.ts'
@@ -195,7 +196,8 @@ export class Composer {
 
   private data(body: Buffer | undefined, count: number): Uint8Array {
     if (!body) return Buffer.from(this.body.render({count}))
-    if (!this.options.templates || !body.includes('{{')) return body
+    if (!body.includes('{{')) return body
+    if (!(this.options.templates ?? (followsGoClient() && isUtf8(body)))) return body
     return Buffer.from(compileBodyTemplate(body.toString()).render({count}))
   }
 

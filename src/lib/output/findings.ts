@@ -1,5 +1,6 @@
 import {counted, number} from './human.ts'
-import {join, styled, styles} from './sanitize.ts'
+import {paragraph} from './paragraph.ts'
+import {join, styled, styles, type Text} from './sanitize.ts'
 
 // Results of `server doctor`, `audit analyze`, `lint` and `auth check`.
 
@@ -31,10 +32,18 @@ export type Note = Omit<Finding, 'severity'>
 export type Problem = Pick<Finding, 'severity' | 'evidence'>
 
 /** What a rule returns for each object. It has a severity if that differs from the rule's. */
-export type Violation = Pick<Finding, 'object' | 'evidence'> & Partial<Problem>
+export type Violation = Pick<Finding, 'object' | 'evidence' | 'command'> & Partial<Problem>
 
 /** The problem that a check looks for, and its effect. */
-export type CheckText = {title: string; why?: string}
+export type CheckText = {
+  title: string
+  why?: string
+  /** What to do where no command solves the problem. The text shows it instead of commands. */
+  action?: string
+}
+
+/** A problem with the findings that follow from it, which are shown below it. */
+export type Cause = {title: string; action: string; findings: Finding[]; lines: string[]}
 
 export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =>
   SEVERITIES.flatMap((wanted) => findings.filter(({severity}) => severity === wanted))
@@ -48,15 +57,14 @@ const MAX_UNCHECKED_SHOWN = 20
  *
  * @param checks by their names, in the order of the blocks
  * @param scope the objects that were checked: `3 servers, 2 streams`
- * @param notes advice, which the summary does not count
- * @param unchecked objects that could not be checked
+ * @param more.notes advice, which the summary does not count
+ * @param more.unchecked objects that could not be checked
  */
 export async function renderFindings(
   findings: Finding[],
   checks: {[name: string]: CheckText},
   scope: string,
-  notes: Note[] = [],
-  unchecked: string[] = [],
+  {notes = [], unchecked = [], cause}: {notes?: Note[]; unchecked?: string[]; cause?: Cause} = {},
 ) {
   const {red, green, bold} = await styles()
   const select = (wanted: Severity) => findings.filter(({severity}) => severity === wanted)
@@ -66,14 +74,20 @@ export async function renderFindings(
     {label: 'NOTE', items: notes},
   ]
 
+  const explained = new Set<Note>(cause?.findings)
+  const renderBlock = (label: Text, title: string, lines: string[]) =>
+    join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n')
+
   const blocks = groups.flatMap(({label, items}) =>
-    Object.entries(checks).flatMap(([check, {title, why}]) => {
-      const same = items.filter((item) => item.check === check)
+    Object.entries(checks).flatMap(([check, {title, why, action}]) => {
+      const same = items.filter((item) => item.check === check && !explained.has(item))
       if (same.length === 0) return []
-      const lines = [...(why ? [why] : []), ...formatLines(same)].map((line) => `  ${line}\n`)
-      return [styled`${label} ${bold(title)}\n${lines.join('')}`]
+      return [renderBlock(label, title, [...(why ? [why] : []), ...formatLines(same, action)])]
     }),
   )
+  if (cause) {
+    blocks.unshift(renderBlock(red('CRITICAL'), cause.title, [...cause.lines, `→ ${cause.action}`]))
+  }
 
   const sum = `${number(select('critical').length)} critical, ${counted(select('warning').length, 'warning')}`
   if (unchecked.length > 0) {
@@ -82,7 +96,7 @@ export async function renderFindings(
       ...unchecked.slice(0, MAX_UNCHECKED_SHOWN),
       ...(more > 0 ? [`and ${number(more)} more`] : []),
     ]
-    const block = styled`NOT CHECKED\n${lines.map((line) => `  ${line}\n`).join('')}`
+    const block = join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
     return join([...blocks, block, `${sum} in ${scope}; the rest was not checked`], '\n')
   }
 
@@ -92,8 +106,12 @@ export async function renderFindings(
   return join([...blocks, summary], '\n')
 }
 
+/** A command stays in one line, so that it can be copied. */
+const renderLine = (line: string): Text =>
+  line.startsWith('→ nats ') ? `  ${line}` : paragraph('  ', line, 4)
+
 /** Consecutive findings with the same command share one line for it. */
-function formatLines(findings: Note[]): string[] {
+function formatLines(findings: Note[], action?: string): string[] {
   const items = findings
     .slice(0, MAX_SHOWN)
     .map(({object, evidence, command}) => ({text: `${object}: ${evidence}`, command}))
@@ -107,6 +125,7 @@ function formatLines(findings: Note[]): string[] {
     })
   }
 
+  if (action) return [...items.map(({text}) => text), `→ ${action}`]
   return items.flatMap(({text, command}, i) =>
     command && command !== items[i + 1]?.command ? [text, `→ ${command}`] : [text],
   )

@@ -169,10 +169,17 @@ export function writeFully(fd: number, bytes: Uint8Array): void {
  *
  * @param trace whether to show the stack of an unexpected error
  */
-export async function printError({message, hint, stack}: Described, trace = false): Promise<void> {
+export async function printError(
+  {message, hint, stack}: Described,
+  trace = false,
+  label = 'error:',
+): Promise<void> {
+  const {paragraph} = await import('./paragraph.ts')
   const {cyan, red} = await styles()
   const hints = [hint ?? '', stack && !trace ? 'this is a fault of nats; --trace shows where' : '']
-  writeError(styled`nats: ${red('error:')} ${message}\n`)
-  for (const text of hints.filter(Boolean)) writeError(styled`nats: ${cyan('hint:')} ${text}\n`)
+  const print = (start: Text, text: string) =>
+    writeError(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
+  print(red(label), message)
+  for (const text of hints.filter(Boolean)) print(cyan('hint:'), text)
   if (stack && trace) writeError(`${stack}\n`)
 }

@@ -1,7 +1,11 @@
 import {clock} from './human.ts'
+import {paragraph} from './paragraph.ts'
+import {styled} from './sanitize.ts'
 import {writeError} from './stdout.ts'
 
 /** Prints a line with the time on stderr. */
 export function writeWarning(text: string): void {
-  writeError(`${clock()} ${text}\n`)
+  const start = `${clock()} `
+  const line = text.includes('WARNING: ') ? paragraph(start, text, start.length) : start + text
+  writeError(styled`${line}\n`)
 }

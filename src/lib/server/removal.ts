@@ -18,11 +18,17 @@ export async function forecastRemovedServer(
   servers: Servers,
   name: string,
   isRunning: boolean,
-): Promise<Forecast[]> {
+): Promise<{forecasts: Forecast[]; isEmpty: boolean}> {
   if (!isRunning) {
     const unknown =
       'it is down, so its streams are not known: those with one replica are lost. `nats stream ls` shows them as unreachable in each account'
-    return [{title: `Server ${name}`, stream: ALL_STREAMS, loss: NO_LOSS, descriptions: [unknown]}]
+    const forecast = {
+      title: `Server ${name}`,
+      stream: ALL_STREAMS,
+      loss: NO_LOSS,
+      descriptions: [unknown],
+    }
+    return {forecasts: [forecast], isEmpty: false}
   }
 
   const {answers} = await collectAnswers(servers, {
@@ -38,7 +44,7 @@ export async function forecastRemovedServer(
     )
 
   const elsewhere = new Set(copies.filter(({server}) => server !== name).map(({title}) => title))
-  return copies
+  const forecasts = copies
     .filter(({title}) => !elsewhere.has(title))
     .map(({title, state: {messages, consumer_count: positions}}) => ({
       title,
@@ -46,6 +52,8 @@ export async function forecastRemovedServer(
       loss: {messages, positions},
       descriptions: [`its only copy is on ${name}, with ${counted(messages, 'message')}`],
     }))
+  const hasAnswered = answers.some(({server}) => server.name === name)
+  return {forecasts, isEmpty: hasAnswered && !copies.some(({server}) => server === name)}
 }
 
 function listCopies(details: unknown) {

@@ -110,7 +110,8 @@ export abstract class ReplicaCheck extends NatsCommand {
       this.log(`${kind.title}: ${number(groups.length)}`)
     }
 
-    this.log(() => render(kind, shown, flags))
+    const isEmpty = flags.unsynced && !csv && shown.length === 0
+    if (!isEmpty) this.log(() => render(kind, shown, flags))
 
     for (const warning of describeUnchecked(unchecked)) this.warn(warning)
     complete(shown, faults, names.size)
@@ -120,6 +121,7 @@ export abstract class ReplicaCheck extends NatsCommand {
       const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
       throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
     }
+    if (isEmpty) this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
     if (differing.length === 0) return shown
 
     const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`

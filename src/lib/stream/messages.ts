@@ -1,11 +1,11 @@
 import {type Integer, least} from '../base/integers.ts'
 import type {Printing} from '../codecs/printing.ts'
-import {count, Flags, type Given} from '../flags/flags.ts'
+import {count, Flags, type Given, text} from '../flags/flags.ts'
 import type {Contradictions} from '../flags/usage.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
 import type {StoredMessage} from '../jetstream/read/get.ts'
 import {startOfLast} from '../jetstream/read/last.ts'
-import {type Position, parsePosition} from '../jetstream/read/position.ts'
+import {type Position, positionFlag} from '../jetstream/read/position.ts'
 import type {Slice} from '../jetstream/read/slice.ts'
 import {currentEnd, type SequenceRange, streamState} from '../jetstream/read/start.ts'
 import {decodeHeaders, type HeaderList, type Message} from '../message/headers.ts'
@@ -14,6 +14,7 @@ import {dateTime, duration} from '../output/human.ts'
 import {OutputStream} from '../output/stream.ts'
 import type {Delivered, Receiver} from '../wire/receiver.ts'
 import type {Frame} from '../wire/scanner.ts'
+import {findUnfinished} from './consumer-range.ts'
 
 /** A message of a stream. The time is in milliseconds since the epoch. */
 export type StreamMessage = {message: Message; sequence: Integer; time: number}
@@ -96,10 +97,10 @@ export class MessageWriter {
   }
 }
 
-const position = Flags.custom<Position>({
-  helpValue: 'SEQUENCE|TIME',
-  parse: async (text, _context, {name}) => parsePosition(text, `--${name}`),
-})
+export const consumerFlag = text(
+  'CONSUMER',
+  'Only what this consumer has not finished, from its ack floor on, without consuming it',
+)
 
 export const rangeFlags = {
   subject: Flags.string({
@@ -108,12 +109,13 @@ export const rangeFlags = {
     multipleNonGreedy: true,
     summary: 'Only messages on this subject (wildcards allowed, repeatable)',
   }),
-  from: position({
+  from: positionFlag({
     summary:
       'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)',
   }),
-  to: position({summary: 'Stop at this sequence or time'}),
+  to: positionFlag({summary: 'Stop at this sequence or time'}),
   last: count({summary: 'Only this many of the newest messages'}),
+  consumer: consumerFlag,
   follow: Flags.boolean({summary: 'Keep printing new messages'}),
 }
 
@@ -126,7 +128,11 @@ export type MessageSource = {
   read?(receiver: Receiver): Promise<void>
 }
 
-export const RANGE_CONTRADICTIONS: Contradictions<Range> = {last: ['from', 'to'], follow: ['to']}
+export const RANGE_CONTRADICTIONS: Contradictions<Range> = {
+  last: ['from', 'to'],
+  follow: ['to'],
+  consumer: ['subject', 'from', 'last'],
+}
 
 /**
  * Resolves the flags to a part of the stream as it is now; undefined if it is empty.
@@ -140,7 +146,9 @@ export async function resolveSlice(
   range: Range,
   warn: (text: string) => void,
 ) {
-  const {subject: subjects = [], from = {sequence: 1}, to, last, follow} = range
+  const {consumer, to, last, follow} = range
+  const {subject: subjects = [], from = {sequence: 1}} =
+    consumer === undefined ? range : await findUnfinished(api, stream, consumer, warn)
   const slice = {stream, subjects}
   if (last !== undefined) {
     const state = await streamState(api, stream)

@@ -44,7 +44,7 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
   const head =
     'Stream,Storage,Placement,Consumers,Messages,Bytes,Lost,Deleted,API Level,Replicas'.split(',')
   return renderTable('Stream Report', head, rows, {
-    shorten: [2, 9],
+    shorten: [2],
     drop: [...emptyColumns(rows, [6, 7, 9, 2]), 8, 2, 1, 3],
   })
 }

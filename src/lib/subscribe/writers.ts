@@ -1,3 +1,4 @@
+import {followsGoClient} from '../base/compat.ts'
 import type {Integer} from '../base/integers.ts'
 import {toJson} from '../base/json.ts'
 import type {JetStreamApi} from '../jetstream/api.ts'
@@ -148,11 +149,17 @@ export abstract class StreamWriter extends Writer {
 /** Writes only bodies, one per line. Creates no object per message, for speed. */
 export class RawWriter extends StreamWriter {
   override message(frame: Frame): void {
-    this.output.write(frame.chunk, frame.start, frame.end, true)
+    if (frame.start === frame.end) this.writeEmpty()
+    else this.output.write(frame.chunk, frame.start, frame.end, true)
   }
 
   write({message}: Received): void {
-    this.output.write(message.data, 0, message.data.length, true)
+    if (message.data.length === 0) this.writeEmpty()
+    else this.output.write(message.data, 0, message.data.length, true)
+  }
+
+  private writeEmpty(): void {
+    this.output.writeText(followsGoClient() ? 'nil body\n' : '\n')
   }
 }
 

@@ -47,7 +47,11 @@ export function planNextPage(question: Question, data: Json, page: PageOptions):
   const hasMore = kind === 'SUBSZ' ? end >= readInteger(data.limit) : end < readInteger(data[total])
   if (!hasMore) return {isUsed: true}
 
-  const isUnsorted = kind === 'SUBSZ' || (kind === 'JSZ' && isFirstPage(page) && !isSorted(entries))
+  // Only the order by ID stays the same between two requests.
+  const isReordered =
+    kind === 'CONNZ' && ((question.options as Json | undefined)?.sort ?? 'cid') !== 'cid'
+  const isUnsorted =
+    kind === 'SUBSZ' || isReordered || (kind === 'JSZ' && isFirstPage(page) && !isSorted(entries))
   if (isUnsorted) return {isUsed: false, next: {limit: MAX_ENTRIES}}
   return {isUsed: true, next: {offset: end}}
 }

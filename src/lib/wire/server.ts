@@ -13,6 +13,8 @@ export type Server = {
   path: string
   user?: string
   password?: string
+  /** Whether it was written as http:// or https://, which counts as nats://. */
+  isHttp?: boolean
 }
 
 export type ProxyServer = {

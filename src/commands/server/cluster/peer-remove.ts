@@ -14,7 +14,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a lost server from the JetStream cluster'
   static override description =
-    'Its replicas are moved to other servers if there are enough; streams with their only copy on it are lost. Do not remove a running server: it loses JetStream until it restarts. Move its streams away first with `nats server cluster evacuate`.'
+    'Its replicas are moved to other servers if there are enough; streams with their only copy on it are lost. A running server loses JetStream until it restarts: move its streams away first with `nats server cluster evacuate`.'
   static override aliases = ['rm', 'pr'].map((name) => `server:cluster:${name}`)
   static override examples = examples('n4 --force')
   static override args = {
@@ -34,14 +34,16 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     const found = await pickMember(group, args.server)
     const {name, peer} = found
     const running = group.running.includes(name)
-    if (running) {
+    const {forecasts, isEmpty} = await forecastRemovedServer(servers, name, running)
+    if (isEmpty) {
+      this.notice(`${name} has no streams; stop it after this`)
+    } else if (running) {
       this.warn(`WARNING: ${name} is running: it will lose JetStream until it restarts`)
       this.notice(
         `To copy its streams to other servers first: nats server cluster evacuate ${quoteForShell(name)}`,
       )
     }
 
-    const forecasts = await forecastRemovedServer(servers, name, running)
     const result: Removed = {server: name, peer, running, removed: true}
     const effect = `remove server ${name} from the JetStream cluster`
     const announcement = await this.confirmChange(

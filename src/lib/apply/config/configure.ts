@@ -90,7 +90,7 @@ function withEqual(before: Json, config: Json, fields: Fields): Json {
 /** Applies the fields of a later file to those of an earlier file. */
 export const override = (before: Json = {}, changes: Json): Json => changeFields(before, changes)
 
-type Origin = Json & {name: string}
+type Origin = Json & {name: string; subject_transforms?: unknown[]}
 
 /**
  * Converts the fields that a file has for a bucket or object store to those of its stream. Mirrors
@@ -99,7 +99,12 @@ type Origin = Json & {name: string}
  *
  * @param fault receives errors
  */
-export function bucketFields(stream: string, config: Json, fault: (problem: string) => void): Json {
+export function bucketFields(
+  stream: string,
+  config: Json,
+  fault: (problem: string) => void,
+  {isManifest = false} = {},
+): Json {
   try {
     if (config.name) checkBucket(String(config.name))
     else fault('the name is missing')
@@ -134,9 +139,15 @@ export function bucketFields(stream: string, config: Json, fault: (problem: stri
       ],
     }
 
+  // For the controller, a source with its own transforms names a stream.
+  const toSource = (source: Origin) =>
+    isManifest && source.subject_transforms?.length
+      ? source
+      : {...transforms(source), ...named(source)}
+
   return {
     ...config,
     ...(mirror && {mirror: named(mirror)}),
-    ...(sources && {sources: sources.map((source) => ({...transforms(source), ...named(source)}))}),
+    ...(sources && {sources: sources.map(toSource)}),
   }
 }

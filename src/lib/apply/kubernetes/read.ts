@@ -114,7 +114,11 @@ function readSpec(
   if (!isConsumer) {
     const stream = `${prefix}${config.name ?? ''}`
     const fault = (problem: string) => document.fault(spec.at, problem)
-    return {...found, stream, config: prefix ? bucketFields(stream, config, fault) : config}
+    return {
+      ...found,
+      stream,
+      config: prefix ? bucketFields(stream, config, fault, {isManifest: true}) : config,
+    }
   }
 
   const stream = entries.get('streamName')

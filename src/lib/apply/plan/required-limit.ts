@@ -1,5 +1,6 @@
+import {greatest, least} from '../../base/integers.ts'
+import {DEFAULT_MAX_BYTES, findTier, fitMaxBytes} from '../../jetstream/account-limits.ts'
 import {ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
-import {DEFAULT_MAX_BYTES} from '../../jetstream/make-stream.ts'
 import {accountInfo} from '../../jetstream/requirements.ts'
 import type {StreamInfo} from '../../jetstream/streams.ts'
 import type {Wanted} from '../read/read.ts'
@@ -27,10 +28,19 @@ export async function withRequiredLimits(
   const limited = new Map(wanted)
   for (const [name, stream] of open) {
     const replicas = stream.config?.num_replicas || existing.get(name)?.config.num_replicas || 1
-    const {limits} = account.tiers?.[`R${replicas}`] ?? account
-    if (limits?.max_bytes_required) {
-      limited.set(name, {...stream, config: {...stream.config, max_bytes: DEFAULT_MAX_BYTES}})
+    const placed = {
+      storage: stream.config?.storage as string | undefined,
+      num_replicas: Number(replicas),
     }
+    if (!findTier(account, placed).limits?.max_bytes_required) continue
+
+    // What the stream has reserved must not lower its own limit at the next run.
+    const own = existing.get(name)?.config.max_bytes ?? 0
+    const fitting = greatest(
+      fitMaxBytes(account, placed, DEFAULT_MAX_BYTES),
+      least(own, DEFAULT_MAX_BYTES),
+    )
+    limited.set(name, {...stream, config: {...stream.config, max_bytes: fitting}})
   }
 
   return limited

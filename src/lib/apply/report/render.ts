@@ -11,7 +11,8 @@ import {
 } from '../../jetstream/config/fields.ts'
 import {describeLoss} from '../../jetstream/loss/operation.ts'
 import {counted} from '../../output/human.ts'
-import {join, type Span, styled, styles, type Text} from '../../output/sanitize.ts'
+import {paragraph} from '../../output/paragraph.ts'
+import {join, type Span, styles, type Text} from '../../output/sanitize.ts'
 import {SET} from '../config/configure.ts'
 import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
 import {isTemporary} from '../perform/rehearse.ts'
@@ -57,10 +58,10 @@ export async function renderPlan(changes: Change[]): Promise<Span> {
     delete: red,
   }
 
-  const lines = changes.map(
-    (change) => styled`${paint[change.action](renderHeading(change))}${renderDetails(change)}`,
+  const lines = changes.map((change) =>
+    paragraph(paint[change.action](renderHeading(change)), renderDetails(change), 4),
   )
-  return join([...lines, summarizeChanges(changes)], '\n')
+  return join([...lines, paragraph('', summarizeChanges(changes))], '\n')
 }
 
 /**

@@ -11,6 +11,13 @@ const SUFFIX = '-sys'
 export const findSystemContext = (settings: Settings): string | undefined =>
   findPartner(settings, `${settings.context}${SUFFIX}`)
 
+/** The settings of NAME-sys, unless a login is given for this command. */
+export function resolveSystemContext(settings: Settings): Settings | undefined {
+  const name = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
+  if (name === undefined) return undefined
+  return {...resolveSettings({}, {}, findContext(name)), timeout: settings.timeout}
+}
+
 /** The context NAME, if NAME-sys is in use. */
 export const findAccountContext = (settings: Settings): string | undefined =>
   settings.context?.endsWith(SUFFIX)

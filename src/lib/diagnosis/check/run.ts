@@ -4,6 +4,7 @@ import {forEachConcurrently} from '../../base/concurrent.ts'
 import {describeError} from '../../base/errors.ts'
 import {after} from '../../base/timer.ts'
 import {closeConnection, openConnection} from '../../connection/connect.ts'
+import {resolveSystemContext} from '../../connection/context/partner.ts'
 import {withSystemLogin} from '../../connection/exec-login.ts'
 import type {Settings} from '../../connection/settings.ts'
 import {createApi, type JetStreamApi} from '../../jetstream/api.ts'
@@ -183,7 +184,7 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     jetstream: async () => createApi(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('../../system/live.ts')
-      const ofSystem = withSystemLogin(settings)
+      const ofSystem = withSystemLogin(settings) ?? resolveSystemContext(settings)
       system ??= ofSystem ? open(ofSystem) : connection()
       return new LiveServers(await system, settings.timeout.value)
     },

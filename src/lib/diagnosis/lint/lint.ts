@@ -1,7 +1,6 @@
 import {accountWarnings} from '../../account/info.ts'
 import {CliError} from '../../base/errors.ts'
 import {maskUrls} from '../../base/secrets.ts'
-import {quoteForShell} from '../../base/text.ts'
 import {shownLocation} from '../../connection/location.ts'
 import {ApiError, ifPermitted, type JetStreamApi} from '../../jetstream/api.ts'
 import {listDeadLetterStreams} from '../../jetstream/dead-letter-streams.ts'
@@ -29,7 +28,7 @@ import {
   SERVER_RULES,
   type StreamRule,
 } from './rules.ts'
-import {command, type LintViolation} from './setup.ts'
+import {command, formatFix, type LintViolation} from './setup.ts'
 import {inspectStreams} from './streams.ts'
 
 const OF_ACCOUNT = {...RULES, ...ACCOUNT_RULES}
@@ -186,10 +185,7 @@ function toFinding(
   {flags}: Options,
 ) {
   const {title, why, severity} = ALL[check]
-  const line = fix
-    ?.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' '))
-    .join(' && ')
-  return {check, severity, ...problem, title, why, command: line}
+  return {check, severity, ...problem, title, why, command: fix && formatFix(fix, flags)}
 }
 
 /** Sorts findings by severity, check and name. */

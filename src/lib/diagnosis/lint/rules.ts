@@ -45,7 +45,7 @@ export const URGENT = (Object.keys(RULES) as StreamRule[]).filter(
 )
 
 /** Checks that compare two samples if one is not enough. */
-export const PROGRESS_RULES = ['behind', 'stuck-messages'] as const satisfies StreamRule[]
+export const PROGRESS_RULES = ['ahead', 'behind', 'stuck-messages'] as const satisfies StreamRule[]
 
 /** For general checks: the specific check that explains the same problem better. */
 const SPECIFIC: {[general in StreamRule]?: StreamRule} = {

@@ -1,3 +1,4 @@
+import {quoteForShell} from '../../base/text.ts'
 import {consumerProblems} from '../../jetstream/consumer-health.ts'
 import type {ConsumerInfo} from '../../jetstream/consumers.ts'
 import type {HealthCheck} from '../../jetstream/health.ts'
@@ -40,7 +41,15 @@ export const STREAM = {
     sources: [{name: ''}],
     subject_transform: TRANSFORM,
   },
-  state: {messages: 0, bytes: 0, num_subjects: 0, consumer_count: 0, first_ts: '', last_ts: ''},
+  state: {
+    messages: 0,
+    bytes: 0,
+    num_subjects: 0,
+    consumer_count: 0,
+    first_seq: 0,
+    first_ts: '',
+    last_ts: '',
+  },
   cluster: {name: '', leader: ''},
 }
 export type LintedStream = typeof STREAM
@@ -153,7 +162,7 @@ export function createLintSetup(
   }
 }
 
-export type LintViolation = Omit<Violation, 'object'> & {
+export type LintViolation = Omit<Violation, 'object' | 'command'> & {
   consumer?: string
   /** Commands that solve it, each as a list of words without `nats`. */
   fix?: string[][]
@@ -166,7 +175,7 @@ export type Find = (setup: LintSetup, options: {idle: number}) => LintViolation[
  * A rule, with the problem that it finds and its effect. Critical problems lose messages or process
  * them twice.
  */
-export type Rule = Required<CheckText> & {severity: Severity; find: Find}
+export type Rule = CheckText & {why: string; severity: Severity; find: Find}
 
 export const rule = (severity: Severity, title: string, why: string, find: Find): Rule => ({
   severity,
@@ -190,3 +199,7 @@ export const command = (
   names.some((name) => name.startsWith('-'))
     ? [topic, verb, ...flags, '--', ...names]
     : [topic, verb, ...names, ...flags]
+
+/** @param flags connection flags for each command */
+export const formatFix = (fix: string[][], flags: string[] = []): string =>
+  fix.map((words) => ['nats', ...flags, ...words].map(quoteForShell).join(' ')).join(' && ')

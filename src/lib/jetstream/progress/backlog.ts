@@ -30,6 +30,8 @@ export type Backlog = {
   age: Age
   /** The number of messages in the stream from that one on, including those on other subjects. */
   distance: number
+  /** The TTL of that message, if it was read. */
+  ttl?: number
 }
 
 export function measureBacklog(observation: Observation, consumer: ConsumerInfo): Backlog {
@@ -42,7 +44,7 @@ export function measureBacklog(observation: Observation, consumer: ConsumerInfo)
   if (next) {
     const age: Age = {ms: Math.max(0, serverClock(consumer) - next.time), precision: 'exactly'}
     const distance = countNewest(info, subtract(info.state.last_seq, next.seq) + 1)
-    return {messages, rates, age, distance: Math.max(pending, distance)}
+    return {messages, rates, age, distance: Math.max(pending, distance), ttl: next.ttl}
   }
 
   // After an idle time, many messages on other subjects may follow the last delivery.

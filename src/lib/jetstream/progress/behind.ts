@@ -85,12 +85,22 @@ function describeGrowth({messages, rates}: Backlog): string {
   return ` and shrinking by ${rate} (${duration((1000 * messages) / speed)} to go)`
 }
 
-function describeDeletion({config}: StreamInfo, {rates}: Backlog, deletion?: Deletion): string {
+function describeDeletion(info: StreamInfo, backlog: Backlog, deletion?: Deletion): string {
+  const {config} = info
+  const {rates, distance, age} = backlog
   if (deletion) {
     const when = deletion.ms < 1000 ? 'now' : `in about ${duration(deletion.ms)}`
     return `the stream's ${deletion.limit} deletes unread messages ${when}`
   }
   if (!rates) return 'one sample does not show whether it grows, or reaches a limit of the stream'
+
+  const capacity = findCapacity(info)
+  if (capacity && isNearLimit(distance, capacity.messages)) {
+    return `the stream's limit of ${capacity.limit} deletes unread messages when more arrive`
+  }
+  if (config.allow_msg_ttl && (backlog.ttl !== Infinity || age.precision !== 'exactly')) {
+    return 'messages with a TTL can expire unread'
+  }
 
   const {max_msgs_per_subject: perSubject = 0, discard_new_per_subject: refuses} = config
   return perSubject > 0 && !refuses

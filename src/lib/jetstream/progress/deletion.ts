@@ -28,12 +28,15 @@ export function findCapacity({config, state}: StreamInfo) {
   return limits.sort((a, b) => a.messages - b.messages)[0]
 }
 
-function predictExpiry({config}: StreamInfo, {age, messages, rates}: Backlog) {
-  const {max_age: maxAge = 0} = config
-  if (maxAge <= 0) return undefined
+function predictExpiry({config}: StreamInfo, {messages, age, rates, ttl}: Backlog) {
+  // A TTL of `never` exempts a message from the max age, too.
+  if (ttl === Infinity) return undefined
+  const streamAge = Number(config.max_age) || Infinity
+  const maxAge = Math.min(ttl ?? Infinity, streamAge)
+  if (maxAge === Infinity) return undefined
 
-  const limit = `max age of ${span(maxAge)}`
-  const maxMs = Number(maxAge) / 1e6
+  const limit = `${maxAge < streamAge ? 'message TTL' : 'max age'} of ${span(maxAge)}`
+  const maxMs = maxAge / 1e6
   const left = Math.max(0, maxMs - age.ms)
   if (!rates) return isNearLimit(age.ms, maxMs) ? {limit, ms: left} : undefined
   if (rates.processed === 0) return {limit, ms: left}

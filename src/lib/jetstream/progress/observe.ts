@@ -2,6 +2,7 @@ import {forEachConcurrently, mapConcurrently} from '../../base/concurrent.ts'
 import {CliError} from '../../base/errors.ts'
 import {plus} from '../../base/integers.ts'
 import {delay} from '../../base/timer.ts'
+import {findTtl} from '../../message/ttl.ts'
 import {serverClock} from '../../output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api.ts'
 import {listReachableConsumers} from '../consumers.ts'
@@ -81,7 +82,12 @@ async function addDetails(api: JetStreamApi, observation: Observation): Promise<
   await forEachConcurrently(suspects, CONCURRENCY, async (consumer) => {
     const from = plus(consumer.delivered?.stream_seq ?? 0, 1)
     const message = await ifPossible(getNextMessage(api, config.name, getFilters(consumer), from))
-    if (message) next.set(consumer.name, {seq: message.seq, time: Date.parse(message.time)})
+    if (!message) return
+
+    const ttl = config.allow_msg_ttl
+      ? findTtl(Buffer.from(message.hdrs ?? '', 'base64'))
+      : undefined
+    next.set(consumer.name, {seq: message.seq, time: Date.parse(message.time), ttl})
   })
 
   const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS

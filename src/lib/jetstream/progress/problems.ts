@@ -1,13 +1,17 @@
 import {findBehind, mayBeBehind} from './behind.ts'
+import {findAhead, findSkipped, mayBeAhead} from './position.ts'
 import type {Observation, ProgressProblem} from './sample.ts'
 import {findStuck, isQuiet, mayBeStuck} from './stuck.ts'
 
 /** Finds the problems that only a stream and its consumers together show. */
 export const findProgressProblems = (observation: Observation): ProgressProblem[] => [
+  ...findSkipped(observation),
+  ...findAhead(observation),
   ...findBehind(observation),
   ...findStuck(observation),
 ]
 
 export const needsSecondSample = (observation: Observation): boolean =>
   observation.consumers.some((consumer) => mayBeBehind(observation, consumer)) ||
+  mayBeAhead(observation) ||
   (mayBeStuck(observation) && !isQuiet(observation))

@@ -11,7 +11,12 @@ export const INTERVAL_MS = 2000
 export type Sample = {info: StreamInfo; consumers: ConsumerInfo[]}
 
 /** The next message that a consumer will deliver; its time in milliseconds since the epoch. */
-export type NextMessage = {seq: Integer; time: number}
+export type NextMessage = {
+  seq: Integer
+  time: number
+  /** In nanoseconds; Infinity for `never`. */
+  ttl?: number
+}
 
 /** A sample, and what else is known. Only users of the account can look at the messages. */
 export type Observation = Sample & {

@@ -1,6 +1,7 @@
 import {UsageError} from '../../base/errors.ts'
 import {type Integer, MAX_UINT64, parseInteger} from '../../base/integers.ts'
 import {parseDuration, parseTime} from '../../base/units.ts'
+import {Flags} from '../../flags/flags.ts'
 
 /** A sequence, or a time in milliseconds since the epoch. */
 export type Position = {sequence: Integer} | {time: number}
@@ -30,3 +31,8 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
     'give a sequence (1042), a time (2026-11-21T21:16:59Z, local without a zone), or how long ago (2h)',
   )
 }
+
+export const positionFlag = Flags.custom<Position>({
+  helpValue: 'SEQUENCE|TIME',
+  parse: async (text, _context, {name}) => parsePosition(text, `--${name}`),
+})

@@ -26,6 +26,9 @@ export function openBackup(folder: string, range: Range): MessageSource {
   if (range.follow) {
     throw new UsageError('--follow needs a stream: a backup gets no new messages', 'omit --follow')
   }
+  if (range.consumer !== undefined) {
+    throw new UsageError('--consumer needs a stream', 'restore the backup as a copy, with --name')
+  }
   for (const subject of range.subject ?? []) checkSubject(subject, '--subject:', {wildcards: true})
 
   const {config} = readDescription(folder)

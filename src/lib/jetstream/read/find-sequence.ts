@@ -1,0 +1,28 @@
+import {type Integer, plus} from '../../base/integers.ts'
+import type {Receiver} from '../../wire/receiver.ts'
+import type {JetStreamApi} from '../api.ts'
+import type {Position} from './position.ts'
+import {readSlice} from './reader.ts'
+import {streamState} from './start.ts'
+
+/** The sequence of the first message from a position on; the next one if there is none yet. */
+export async function findSequence(
+  api: JetStreamApi,
+  stream: string,
+  start: Position,
+  warn: (text: string) => void,
+): Promise<Integer> {
+  if ('sequence' in start) return start.sequence
+
+  const state = await streamState(api, stream)
+  let found = plus(state.lastSequence, 1)
+  if (state.messages === 0 || start.time > state.lastTime) return found
+
+  const message: Receiver['message'] = (_, {sequence}) => {
+    found = sequence
+    return true
+  }
+  const slice = {stream, subjects: [], start, end: state.lastSequence, state, headersOnly: true}
+  await readSlice(api, slice, {message}, {warn})
+  return found
+}
