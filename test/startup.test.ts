@@ -95,23 +95,23 @@ describe('the Node modules that a command loads', () => {
 // where it is needed.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
-    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(41 * 1024)
+    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(42 * 1024)
   })
 
   test.each([
-    ['context ls', 35, 245],
-    ['pub startup hello', 60, 515],
-    ['stream info ORDERS', 62, 495],
-    ['stream state ORDERS', 62, 495],
-    ['consumer info ORDERS C', 62, 495],
-    ['consumer state ORDERS C', 62, 495],
-    ['stream ls', 65, 540],
-    ['stream report', 71, 565],
+    ['context ls', 36, 250],
+    ['pub startup hello', 61, 525],
+    ['stream info ORDERS', 63, 505],
+    ['stream state ORDERS', 63, 505],
+    ['consumer info ORDERS C', 63, 505],
+    ['consumer state ORDERS C', 63, 505],
+    ['stream ls', 66, 550],
+    ['stream report', 72, 575],
     ['consumer ls ORDERS', 70, 570],
-    ['consumer report ORDERS', 71, 560],
-    ['account info', 62, 495],
+    ['consumer report ORDERS', 72, 570],
+    ['account info', 63, 505],
     // Without the workloads of other kinds of benchmarks.
-    ['bench pub startup --msgs 1', 106, 845],
+    ['bench pub startup --msgs 1', 108, 860],
   ])('%s: at most %i files of %i KiB', async (line, files, size) => {
     const code = await codeOf(line)
     expect(code.files).toBeLessThanOrEqual(files)

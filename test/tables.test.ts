@@ -104,7 +104,7 @@ test.each(TABLES)('fits a terminal of 40 columns: %j', async (args) => {
   expect(code).toBe(0)
   expect(stdout).toMatch(/╰─|: /)
   // Warnings begin with the time and are not part of the table.
-  const lines = stdout.split('\r\n').filter((line) => !/^\d\d:\d\d:\d\d /.test(line))
+  const lines = stdout.replaceAll(/^\d\d:\d\d:\d\d .*(\r\n {9}.*)*/gm, '').split('\r\n')
   expect(lines.filter((line) => stringWidth(line) > COLUMNS)).toEqual([])
 })
 

@@ -103,7 +103,7 @@ test.each([
   ['server:consumer-check', 9, 0],
   ['server:report:downgrade', 10, 0],
   ['audit:analyze', 10, 0],
-  ['rtt', 5, 0],
+  ['rtt', 5, 1],
   ['request', 5, 1],
   ['server:request:profile', 9, 1],
   ['server:request:kick', 3, 1],

@@ -1,5 +1,6 @@
 import {beforeAll, beforeEach, expect, test} from 'vitest'
 import {Viewer} from '../support/run/screen.ts'
+import {unwrap} from '../support/run/terminal.ts'
 import {type Client, connectTo, until} from '../support/servers/client.ts'
 import {startCluster, startLeafNode, type TestCluster} from '../support/servers/server.ts'
 
@@ -296,7 +297,7 @@ test.each([
       await client.createStream(stream, {subjects})
       await client.storeNumbers(subjects[0]!, 1)
     })
-    expect(stdout).toContain(
+    expect(unwrap(stdout)).toContain(
       `stream ${stream} was deleted and created again meanwhile: nothing was changed`,
     )
     expect(code).toBe(8)
@@ -337,7 +338,7 @@ test('drop reports what it deleted before a failure', async () => {
     const {config} = await client.api('STREAM.INFO.LOCKED')
     await client.api('STREAM.UPDATE.LOCKED', {...config, deny_delete: true})
   })
-  expect(stdout).toContain(
+  expect(unwrap(stdout)).toContain(
     'stopped after 1 of 2 messages and 0 of 2 dead letters: message delete not permitted',
   )
   expect(code).toBe(9)

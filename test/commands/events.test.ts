@@ -204,7 +204,7 @@ test('reports subjects without permission, and listens to the others', async () 
   const running = await follow('--subjects heard --js-metric --short', nats)
   await running.waitFor(
     'stderr',
-    /not permitted to subscribe to "\$JS.EVENT.METRIC.>": these events are missing/,
+    /not permitted to subscribe to "\$JS.EVENT.METRIC.>": .*: these events are missing/,
   )
   await (await connectTo(closed.url.replace('://', '://low:p@'))).publish({
     subject: 'heard',

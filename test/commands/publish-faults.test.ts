@@ -93,7 +93,8 @@ describe('publishing to a cluster', () => {
     const {stdout, code, stderr} = await servers.nats('pub -J --ndjson --json --timeout 15s', {
       stdin,
     })
-    expect([code, stderr]).toEqual([0, ''])
+    expect(code).toBe(0)
+    expect(stderr).toMatch(/^\S+ WARNING: 4 duplicates not stored: .*\n$/)
 
     const sequences = [...stdout.matchAll(/"seq":(\d+)/g)].map(([, seq]) => Number(seq))
     expect(sequences.sort((a, b) => a - b)).toEqual(records.map((_, i) => (i >> 1) + 1))

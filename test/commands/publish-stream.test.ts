@@ -136,7 +136,7 @@ test('a missing permission is reported at once', async () => {
     timeout: 10_000,
   })
   expect(stderr).toMatch(
-    new RegExp(`^nats: error: not permitted to publish to "${subject('denied')}"\n`),
+    new RegExp(`^nats: error: not permitted to publish to "${subject('denied')}": `),
   )
   expect(code).toBe(4)
 })

@@ -127,7 +127,7 @@ test('a missing permission to send the request or to receive replies is reported
   const args = ['-s', guarded.url, '--user', 'a', '--password', 'b']
   const publishing = await nats(['req', 'no.way', 'x', ...args])
   expect(publishing.stderr).toContain('not permitted to publish to "no.way"')
-  expect(publishing.stderr.match(/ermi/g)!.length).toBe(2)
+  expect(publishing.stderr.match(/not permitted/g)).toHaveLength(1)
   expect(publishing.code).toBe(4)
 
   const receiving = await nats(['req', 'other', 'x', ...args, '--inbox-prefix', 'closed.inbox'])

@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest'
+import {unwrap} from '../support/run/terminal.ts'
 import {connectTo} from '../support/servers/client.ts'
 import {startServer} from '../support/servers/server.ts'
 
@@ -41,7 +42,9 @@ test('asks once, and deletes all streams', async () => {
 test('stops at a stream that was replaced after the question', async () => {
   const {stdout, code} = await removeAfter(() => replace('T2'))
   expect(stdout).toContain('Deleted Stream T1 with 0 messages')
-  expect(stdout).toContain('stopped after 1 of 3: T2: it was deleted and created again meanwhile')
+  expect(unwrap(stdout)).toContain(
+    'stopped after 1 of 3: T2: it was deleted and created again meanwhile',
+  )
   expect(code).toBe(9)
   expect(await nats.json('stream ls')).toEqual(['T2', 'T3'])
 })

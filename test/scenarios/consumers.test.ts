@@ -136,7 +136,7 @@ const unmatched: Scenario = {
   },
   reports: {
     doctor: [/JOBS in account APP: has at least \d messages? that no consumer's filter matches/],
-    lint: [UNMATCHED, /Add a consumer/],
+    lint: [UNMATCHED, /Add a new consumer/],
     unhealthy: [UNMATCHED],
     browse: [/WARNING: has 3 messages on jobs\.typo/],
   },

@@ -88,7 +88,7 @@ test('context edit keeps invalid text that is not edited again', async () => {
 
   const {stdout, code} = await terminal.done
   expect(code).toBe(1)
-  const kept = stdout.match(/the edited text is kept in (\S+)/)![1]!
+  const kept = stdout.match(/text\s+is\s+kept\s+in\s+(\S+)/)![1]!
   expect(readFileSync(kept, 'utf8')).toContain('user: : x')
   expect(store.saved('alpha')).toEqual({description: 'alpha'})
 })

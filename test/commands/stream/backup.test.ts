@@ -223,7 +223,7 @@ describe('stream backup and restore', () => {
     const many = await restore(folder, '--replicas', '3')
     expect(many).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('replicas > 1 not supported'),
+      stderr: expect.stringContaining('Stream S has 3 replicas, and the server is not clustered'),
     })
     expect(
       (await restore(folder, '--config', file, '--tag', 'ssd', '--cluster', 'east')).code,

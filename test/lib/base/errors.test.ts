@@ -33,25 +33,25 @@ describe('the exit code and message of', () => {
       'a denied publication',
       denied('publish'),
       ExitCode.Auth,
-      'not permitted to publish to "orders.eu"',
+      'not permitted to publish to "orders.eu": Permissions Violation for Publish',
     ],
     [
       'a denied subscription',
       denied('subscription'),
       ExitCode.Auth,
-      'not permitted to subscribe to "orders.eu"',
+      'not permitted to subscribe to "orders.eu": Permissions Violation for Subscription',
     ],
     [
       'a denied request',
       requestError(denied('publish')),
       ExitCode.Auth,
-      'not permitted to publish to "orders.eu"',
+      'not permitted to publish to "orders.eu": Permissions Violation for Publish',
     ],
     [
       'refused credentials',
       new errors.AuthorizationError('Authorization Violation'),
       ExitCode.Auth,
-      'authorization violation',
+      'Authorization Violation',
     ],
     [
       'a request without responders',
@@ -115,7 +115,9 @@ describe('the exit code and message of', () => {
         new errors.PermissionViolationError('Permissions Violation', 'subscription', subject),
       )
       const {message, hint} = describeError(error)
-      expect(message).toBe(`not permitted to subscribe to "${subject}"`)
+      expect(message).toBe(
+        `not permitted to subscribe to "${subject}": Permissions Violation for Subscription`,
+      )
       expect(hint).toContain('--inbox-prefix')
     },
   )

@@ -150,7 +150,8 @@ describe('JetStreamApi', () => {
     const limited = expect(api({}, await as('limited')).request('STREAM.NAMES')).rejects
     await limited.toMatchObject({
       exitCode: 4,
-      message: 'not permitted to publish to "$JS.API.STREAM.NAMES"',
+      message:
+        'not permitted to publish to "$JS.API.STREAM.NAMES": Permissions Violation for Publish',
     })
 
     using silent = simulated(() => {})

@@ -20,3 +20,6 @@ export function wrapInTerminal(
 /** A command that runs its argument in a terminal. */
 export const IN_TERMINAL =
   process.platform === 'darwin' ? 'script -q /dev/null sh -c' : 'script /dev/null -qefc'
+
+/** Joins the lines of errors and hints, which a terminal shows wrapped. */
+export const unwrap = (screen: string) => screen.replaceAll(/\r\n {6}(?! )/g, ' ')

@@ -20,7 +20,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     directory: Args.string({description: 'Folder created by `backup account`', required: true}),
   }
   static override flags = {
-    stream: repeatable('STREAM', 'Restore only this stream (repeatable)'),
+    stream: repeatable('STREAM', 'Restore only this stream'),
     'skip-existing': Flags.boolean({summary: 'Skip the streams that exist'}),
     cluster: filterFlag('CLUSTER', 'Place the streams in this cluster'),
     tag: tagsFlag('Place the streams on servers with this tag (repeatable)'),

@@ -15,6 +15,9 @@ export const restoreFlags = {
 
 /** The common part of the commands that restore a stream or an account. */
 export abstract class RestoreCommand extends NatsCommand {
+  // oclif stops looking for inherited flags at a class without static members.
+  static override baseFlags = NatsCommand.baseFlags
+
   readonly impact = 'writes'
 
   /** @throws CliError if failed messages would be lost without --force; as `announceLoss` */

@@ -18,20 +18,20 @@ export async function findExisting(
   const info = await ifFound(streamInfo(api, name))
   if (!info) return undefined
 
-  const remove = `nats stream rm ${quoteForShell(name)}`
+  const stream = quoteForShell(name)
   const conflict = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
   if (!(await mayBePartial(api, info, backup))) {
-    const hint = `nothing was restored; see what it holds with \`nats stream info ${name}\`. To replace it, delete the stream first: ${remove}`
+    const hint = `nothing was restored; see what it holds with \`nats stream info ${stream}\`. To replace it, delete the stream first: nats stream rm ${stream}`
     return {isPartial: false, error: conflict(`Stream "${name}" already exists`, hint)}
   }
 
   const {last_ts: end} = backup.state
   const hasNewer = info.state.messages > 0 && Date.parse(info.state.last_ts!) > Date.parse(end!)
-  const save = `save its newer messages with \`nats stream cat ${quoteForShell(name)} --from ${end} --json\`, `
+  const save = `save its newer messages with \`nats stream cat ${stream} --from ${end} --json\`, `
   const error = conflict(
     `Stream "${name}" already exists, and is incomplete, as after an interrupted restore: it has ${counted(info.state.messages, 'message')}, and lacks the end of the backup`,
-    `if no other restore is running, ${hasNewer ? save : ''}delete it with \`${remove}\`, and restore again`,
+    `check with \`nats stream info ${stream}\` that no other restore is adding messages, ${hasNewer ? save : ''}delete it with \`nats stream rm ${stream}\`, and restore again`,
   )
   return {isPartial: true, error}
 }
