@@ -628,6 +628,7 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [[ACCOUNT, `new${EVIL}`, '--description', EVIL]],
     [[ACCOUNT, 'r', '--pub-allow', EVIL]],
   ],
+  'auth:account:keys:edit': [[[ACCOUNT, `no${SLY}`]]],
   'auth:account:keys:info': [[[]], [[ACCOUNT, `no${SLY}`]]],
   'auth:account:keys:ls': [[[]]],
   'auth:account:keys:rm': [[['--key', `no${SLY}`]]],
@@ -640,6 +641,9 @@ const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
   'auth:account:mappings:ls': [[[]]],
   'auth:account:mappings:rm': [[[ACCOUNT, EVIL]], [[ACCOUNT, SLY]]],
   'auth:account:push': [[['--show']]],
+  'auth:account:rm': [[[ACCOUNT, '--dry-run']], [[SLY]]],
+  'auth:import': [[[SLY]]],
+  'auth:operator:rm': [[[OPERATOR, '--dry-run']], [[SLY]]],
   'auth:check': [[[]], [[SLY]]],
   'auth:explain': [
     [[`${STORE}/accounts/${ACCOUNT}/users/${USER}.jwt`]],

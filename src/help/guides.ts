@@ -12,5 +12,6 @@ export const guides: {[name: string]: {page: string; summary: string}} = {
   'apply-files': {page: 'apply.md', summary: 'Files for apply, diff and export'},
   'bench-plans': {page: 'bench-plans.md', summary: 'Files for several benchmarks'},
   servers: {page: 'servers.md', summary: 'Operate servers and clusters'},
+  accounts: {page: 'auth.md', summary: 'Accounts, users and auth callout'},
   migrating: {page: 'migrating.md', summary: 'Move from the Go client'},
 }

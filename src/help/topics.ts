@@ -14,6 +14,7 @@ export const topics: Record<string, {aliases: string[]; summary: string}> = {
   },
   'auth:account:keys': {aliases: ['sk', 's'], summary: 'Manage roles and signing keys'},
   'auth:account:mappings': {aliases: ['m', 'mapping', 'map'], summary: 'Manage subject mappings'},
+  'auth:callout': {aliases: [], summary: 'Run and debug an auth callout'},
   'auth:nkey': {aliases: ['nk'], summary: 'Generate and use NKEYs'},
   'auth:operator': {aliases: ['o', 'op'], summary: 'Manage operators'},
   'auth:operator:keys': {aliases: ['sk', 's'], summary: 'Manage operator signing keys'},

@@ -51,7 +51,8 @@ const READING = new RegExp(
 const DISRUPTIVE = /^nats server (cluster|config)/
 
 /** Commands that do more than read, and run until they are interrupted. */
-const ENDLESS = /^nats (reply|service serve|bench (agent|service serve)|subscribe (?!.*--count))/
+const ENDLESS =
+  /^nats (reply|service serve|auth callout|bench (agent|service serve)|subscribe (?!.*--count))/
 /** An earlier interrupt only means that less is checked. */
 const IDLE_MS = 300
 

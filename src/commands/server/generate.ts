@@ -60,6 +60,9 @@ export default class ServerGenerate extends NatsCommand {
       key: text('FILE', 'Key of the certificate'),
       ca: text('FILE', 'CA certificate, for the contexts'),
       operator: text('OPERATOR', 'Existing operator with its accounts, for the template operator'),
+      'mem-resolver': Flags.boolean({
+        summary: 'With --operator: accounts are only in the configuration, and cannot be pushed',
+      }),
       force,
     },
     {name: 'local', hosts: '127.0.0.1', port: '4222'},
@@ -85,10 +88,14 @@ export default class ServerGenerate extends NatsCommand {
       throw new UsageError('--operator is for the template operator')
     }
 
+    if (flags['mem-resolver'] && flags.operator === undefined) {
+      throw new UsageError('--mem-resolver needs --operator')
+    }
+
     const files =
       flags.operator === undefined
         ? await templates[template].create(servers, choices)
-        : await this.configurationFor(flags.operator, servers[0])
+        : await this.configurationFor(flags.operator, servers[0], flags['mem-resolver'])
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
     if (existing.length > 0) {
@@ -102,7 +109,12 @@ export default class ServerGenerate extends NatsCommand {
       `start each server: cd ${quoteForShell(folder)} && nats-server -c ${servers[0].name}.conf`,
     )
 
-    if ('app.json' in files) {
+    if ('issuer.nk' in files) {
+      const path = (file: string) => quoteForShell(join(folder, file))
+      this.notice(
+        `then the service: nats auth callout serve --context ${path('auth.json')} --issuer ${path('issuer.nk')} --account APP --allow-all`,
+      )
+    } else if ('app.json' in files) {
       this.notice(`then try: nats rtt --context ${quoteForShell(join(folder, 'app.json'))}`)
     }
 
@@ -112,6 +124,7 @@ export default class ServerGenerate extends NatsCommand {
   private async configurationFor(
     name: string,
     server: TemplateServer,
+    isInMemory: boolean,
   ): Promise<Record<string, string>> {
     const {chooseOperator} = await import('../../lib/auth/select.ts')
     const {listAccounts} = await import('../../lib/auth/store.ts')
@@ -119,7 +132,8 @@ export default class ServerGenerate extends NatsCommand {
     const operator = await chooseOperator(name)
     const accounts = listAccounts(operator)
     for (const problem of untrustedAccounts(accounts)) this.warn(problem)
-    return {[`${server.name}.conf`]: basics(server) + serverConfig(operator, accounts, '"./jwt"')}
+    const config = serverConfig(operator, accounts, isInMemory ? undefined : '"./jwt"')
+    return {[`${server.name}.conf`]: basics(server) + config}
   }
 }
 

@@ -2,7 +2,16 @@ import type {Interfaces} from '@oclif/core'
 import {UsageError} from '../base/errors.ts'
 import type {Integer} from '../base/integers.ts'
 import {quote} from '../base/text.ts'
-import {duration, Flags, type Given, limit, sizeLimit} from '../flags/flags.ts'
+import {
+  duration,
+  Flags,
+  type Given,
+  limit,
+  mayBeEmpty,
+  sizeLimit,
+  text,
+  valueFlag,
+} from '../flags/flags.ts'
 import {bytes, number} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'
 import type {AccountClaims, AccountLimits, Claims, JetStreamLimits} from './claims.ts'
@@ -23,6 +32,10 @@ const JETSTREAM = {
   'js-stream-size-required': 'max_bytes_required',
 } as const satisfies {[flag: string]: keyof JetStreamLimits}
 
+export const tierFlag = valueFlag('REPLICAS', 'a number of replicas from 1 to 5', (given) =>
+  /^R?[1-5]$/i.test(given) ? Number(given.at(-1)) : undefined,
+)
+
 export const accountFlags = {
   bearer: Flags.boolean({
     allowNo: true,
@@ -35,11 +48,13 @@ export const accountFlags = {
   imports: count({summary: 'Maximum imports'}),
   exports: count({summary: 'Maximum exports'}),
   expiry: duration({summary: 'Account lifetime; 0 never expires'}),
+  description: text('TEXT', 'Description of the account', mayBeEmpty),
   tags: tagFlag('Tag of the account'),
   jetstream: Flags.boolean({
     allowNo: true,
     summary: 'Enable JetStream, unlimited unless a limit is set',
   }),
+  'js-tier': tierFlag({summary: 'Set the --js-… limits for streams with this many replicas'}),
   'js-disk': size({summary: 'Maximum file storage'}),
   'js-memory': size({summary: 'Maximum memory storage'}),
   'js-streams': count({summary: 'Maximum streams', meaning: 'no limit, as is 0'}),
@@ -61,7 +76,7 @@ export const accountFlags = {
 }
 
 export const accountContradictions = [
-  {'no-jetstream': Object.keys(JETSTREAM) as (keyof typeof JETSTREAM)[]},
+  {'no-jetstream': [...Object.keys(JETSTREAM), 'js-tier'] as (keyof typeof JETSTREAM)[]},
 ]
 
 export const UNLIMITED: AccountLimits = {
@@ -89,7 +104,7 @@ export function applyAccountFlags(
   flags: Given<typeof accountFlags>,
 ): void {
   const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
-  const {bearer, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
+  const {bearer, description, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
   const {nats} = claims
   const limits = {...nats.limits, ...given({subs, payload, imports, exports, conn, leaf})}
   if (bearer !== undefined) limits.disallow_bearer = !bearer
@@ -103,10 +118,12 @@ export function applyAccountFlags(
     for (const field of [...Object.values(JETSTREAM), 'tiered_limits'] as const) {
       delete limits[field]
     }
+  } else if (flags['js-tier'] !== undefined) {
+    setTier(limits, `R${flags['js-tier']}`, storage)
   } else if (isLimited && limits.tiered_limits) {
     throw new UsageError(
-      'the account has limits for each number of replicas, which --js-… cannot change',
-      'use nsc, or --no-jetstream first',
+      'the account has limits for each number of replicas',
+      'name one with --js-tier, or remove all with --no-jetstream first',
     )
   } else if ((jetstream || isLimited) && !limits.tiered_limits) {
     Object.assign(limits, hasJetStream(limits) ? {} : JETSTREAM_UNLIMITED, storage)
@@ -114,10 +131,31 @@ export function applyAccountFlags(
 
   nats.limits = limits
   if (traffic !== undefined) nats.cluster_traffic = traffic
+  if (description !== undefined) nats.description = description || undefined
   if (tags) Object.assign(nats, withTags(nats.tags, tags))
 
   if (expiry === 0) delete claims.exp
   else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
+}
+
+/** Servers reject an account that has both kinds of limits. */
+function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits): void {
+  if (limits.mem_storage || limits.disk_storage) {
+    throw new UsageError(
+      '--js-tier: the account has JetStream limits for all streams',
+      'remove them first with --no-jetstream, and push only after the tiers are set',
+    )
+  }
+
+  for (const field of Object.values(JETSTREAM)) delete limits[field]
+  const before = limits.tiered_limits?.[tier] ?? JETSTREAM_UNLIMITED
+  limits.tiered_limits = {...limits.tiered_limits, [tier]: {...before, ...storage}}
+}
+
+export function removeTier({limits = {}}: AccountClaims, replicas: number): void {
+  const {[`R${replicas}`]: removed, ...others} = limits.tiered_limits ?? {}
+  if (!removed) throw new UsageError(`--rm-js-tier: the account has no limits for R${replicas}`)
+  limits.tiered_limits = Object.keys(others).length > 0 ? others : undefined
 }
 
 const given = (values: {[field: string]: unknown}) =>

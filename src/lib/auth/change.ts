@@ -8,6 +8,7 @@ import {readIfExists, withLock, writeOwnFile} from '../os/files.ts'
 import {checkNumbers, UNLIMITED} from './account-limits.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from './claims.ts'
 import {withTags} from './flags.ts'
+import {nscFolder} from './folders.ts'
 import {readJwt, signJwt} from './jwt.ts'
 import {newKey} from './nkeys.ts'
 import {
@@ -17,7 +18,6 @@ import {
   type Entity,
   isTrusted,
   listAccountSigners,
-  nscFolder,
   type Operator,
   operatorFile,
   operatorFolder,
@@ -223,7 +223,7 @@ export async function createAccount(
  * Changes an account. It is signed again even without changes if its operator no longer has the key
  * that signed it.
  *
- * @param keys new keys to save
+ * @param keys new keys to save; `change` can add some
  */
 export async function changeAccount(
   account: Account,
@@ -239,17 +239,16 @@ export async function changeAccount(
     const signers = listAccountSigners(operator).toSorted(
       (a, b) => Number(b === iss) - Number(a === iss),
     )
-    const added = [...keys]
 
     const changed = resigned(
       saved,
       (claims) => {
         change(claims)
-        added.push(...addRequiredKey(operator, claims.nats))
+        keys.push(...addRequiredKey(operator, claims.nats))
         checkNumbers(claims.nats, saved)
       },
       (claims) => signJwt(claims, signerAmong(signers, `operator ${operator.name}`)),
-      {isAccepted: isTrusted(saved), keys: added},
+      {isAccepted: isTrusted(saved), keys},
     )
     return {...changed, operator}
   })

@@ -4,6 +4,7 @@ import {isWindows} from '../os/platform.ts'
 import type {Finding, Severity} from '../output/findings.ts'
 import {duration} from '../output/human.ts'
 import {checkNumbers} from './account-limits.ts'
+import {checkCallout} from './callout/settings.ts'
 import type {Claims} from './claims.ts'
 import {localSubject} from './exports.ts'
 import {cleanTag} from './flags.ts'
@@ -23,7 +24,7 @@ import {
   listUsers,
   operators,
 } from './store.ts'
-import {restricts} from './user-limits.ts'
+import {hasPermissions} from './user-limits.ts'
 
 export const CHECKS = {
   damaged: {title: 'Unreadable JWTs'},
@@ -32,6 +33,10 @@ export const CHECKS = {
   rejected: {title: 'Settings that servers reject'},
   tags: {title: 'Tags with upper case letters', why: 'Roles and servers do not match them.'},
   imports: {title: 'Imports without an export', why: 'They receive no messages.'},
+  callout: {
+    title: 'Mistakes in an auth callout',
+    why: 'Clients only get "Authorization Violation".',
+  },
   readable: {title: 'Secrets readable by other users of this machine'},
   revoked: {title: 'Users whose credentials are revoked'},
   permissions: {title: 'Users with full permissions in their account'},
@@ -89,6 +94,9 @@ export function checkStore(only: string | undefined, expiry: number) {
     for (const evidence of lostImports(account, accounts)) {
       find('imports', 'critical', object, evidence)
     }
+    for (const {severity, evidence} of checkCallout(account, accounts)) {
+      find('callout', severity, object, evidence)
+    }
   }
 
   for (const user of users) {
@@ -111,8 +119,8 @@ export function checkStore(only: string | undefined, expiry: number) {
       )
     }
 
-    const {pub, sub} = findUserRole(user)?.template ?? user.claims.nats
-    if (!restricts(pub) && !restricts(sub)) {
+    const own = findUserRole(user)?.template ?? user.claims.nats
+    if (!hasPermissions(own) && !hasPermissions(user.account.claims.nats.default_permissions)) {
       find('permissions', 'warning', object, 'no permissions set')
     }
 

@@ -50,6 +50,18 @@ export type AccountClaims = {
   revocations?: Revocations
   mappings?: Mappings
   cluster_traffic?: string
+  /** For users without permissions of their own. */
+  default_permissions?: Permissions
+  authorization?: Callout
+}
+
+/** An auth callout decides about all users of the account except `auth_users`. */
+export type Callout = {
+  auth_users?: string[]
+  /** The other accounts in which it may place clients, or `*`. */
+  allowed_accounts?: string[]
+  /** The curve key for which requests are encrypted. */
+  xkey?: string
 }
 
 /** -1 means unlimited. JetStream is disabled if no storage limit is set. */
@@ -117,10 +129,14 @@ export type Role = {
   template: UserLimits
 }
 
-export type UserLimits = {
+export type Permissions = {
   pub?: Rules
   sub?: Rules
+  /** Allows replies to received requests. `ttl` is in nanoseconds. */
   resp?: {max: number; ttl: Integer}
+}
+
+export type UserLimits = Permissions & {
   subs?: Integer
   data?: Integer
   payload?: Integer

@@ -1,5 +1,7 @@
+import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '../command.ts'
+import {describeReplacement, type PlannedImport, saveImport} from './import.ts'
 import {chooseAccount, operatorFlag} from './select.ts'
 
 /** The base of commands for one account. */
@@ -12,5 +14,16 @@ export abstract class AccountCommand extends NatsCommand {
   ) {
     const {args, flags} = await this.parse(options)
     return {args, flags, account: await chooseAccount(args.account, flags.operator)}
+  }
+
+  /** Saves a JWT from outside. Asks before it replaces another version. */
+  protected async store(plan: PlannedImport, flags: {force?: boolean}, keys: KeyPair[] = []) {
+    if (plan.differences.length > 0) {
+      this.announce(describeReplacement(plan), flags)
+      await this.confirm(`Replace the stored ${plan.title}?`, flags)
+    }
+
+    await saveImport(plan, keys)
+    if (plan.warning) this.warn(`WARNING: ${plan.warning}`)
   }
 }

@@ -1,6 +1,5 @@
 import {CliError} from '../base/errors.ts'
 import {isObject, toJson} from '../base/json.ts'
-import {MASK, maskSeeds} from '../base/secrets.ts'
 import {type Row, renderRecord, type Section} from '../output/record.ts'
 import type {
   AccountClaims,
@@ -13,9 +12,10 @@ import type {
   Type,
   UserLimits,
 } from './claims.ts'
-import {findOrigin, renderHeadline, userSections} from './explain.ts'
+import {findOrigin, renderHeadline, responseSections, userSections} from './explain.ts'
 import {readJwt, readOriginalClaims} from './jwt.ts'
 import {accountSections, shownTime} from './render.ts'
+import {hideSecrets} from './secrets.ts'
 
 /** The fields of `nats` that the view of each type shows. The rest are "Additional Settings". */
 const SHOWN: {[type in Type]: string[]} = {
@@ -34,15 +34,12 @@ const SHOWN: {[type in Type]: string[]} = {
   ],
   activation: ['subject', 'kind'],
   authorization_request: ['user_nkey'],
-  authorization_response: ['error'],
+  authorization_response: ['error', 'jwt'],
 }
 const ALWAYS_SHOWN = ['type', 'version', 'tags', 'issuer_account']
 
 /** The other fields of `nats` depend on its type. */
 type AnyClaims = Omit<Claims, 'nats'> & {nats: {[field: string]: unknown}}
-
-/** An authorization request has the login of the client in these fields. */
-const SECRET_FIELDS = ['pass', 'auth_token']
 
 /**
  * Decodes the first JWT in a text, without its secrets.
@@ -62,17 +59,6 @@ export function decodeJwt(text: string, where: string): {claims: AnyClaims; rend
     }
   }
   return {claims: hideSecrets(readOriginalClaims(jwt)) as AnyClaims, render}
-}
-
-function hideSecrets(value: unknown, field = ''): unknown {
-  if (typeof value === 'string') {
-    return value && SECRET_FIELDS.includes(field) ? MASK : maskSeeds(value)
-  }
-  if (Array.isArray(value)) return value.map((item) => hideSecrets(item))
-  if (!isObject(value)) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([name, inner]) => [maskSeeds(name), hideSecrets(inner, name)]),
-  )
 }
 
 function renderClaims(claims: Claims): string {
@@ -141,7 +127,7 @@ function typeSections(claims: Claims, role?: Role): Section[] {
     case 'authorization_request':
       return [configuration(['User NKey', (nats as AuthorizationRequestClaims).user_nkey])]
     case 'authorization_response':
-      return [configuration(['Error', (nats as AuthorizationResponseClaims).error])]
+      return [configuration(), ...responseSections(nats as AuthorizationResponseClaims)]
   }
 }
 

@@ -1,8 +1,16 @@
 import {duration} from '../output/human.ts'
 import {type Row, renderRecord, type Section} from '../output/record.ts'
-import type {AccountClaims, Claims, OperatorClaims, Role, UserLimits} from './claims.ts'
-import {isCurrent} from './jwt.ts'
+import type {
+  AccountClaims,
+  AuthorizationResponseClaims,
+  Claims,
+  OperatorClaims,
+  Role,
+  UserLimits,
+} from './claims.ts'
+import {isCurrent, readJwt} from './jwt.ts'
 import {renderAccountClaims, shownTime} from './render.ts'
+import {hideSecrets} from './secrets.ts'
 import {
   type Account,
   ignoreBroken,
@@ -97,6 +105,20 @@ export function userSections(user: Claims<UserLimits>, role?: Role): Section[] {
   ]
 }
 
+/** The verdict of an auth callout: its error, or the user that it admits. */
+export function responseSections({error, jwt}: AuthorizationResponseClaims): Section[] {
+  if (error || !jwt) return [{title: 'Refused', rows: [['Error', error || 'no reason']]}]
+
+  const {claims} = readJwt<UserLimits>(jwt, 'the user in the response', 'user')
+  const {role, signer} = findOrigin(claims)
+  const rows: Row[] = [
+    ['User', claims.name || claims.sub],
+    ['Account', claims.aud ?? signer.account ?? claims.nats.issuer_account ?? claims.iss],
+    ['Valid', validity(claims)],
+  ]
+  return [{title: 'Admitted', rows}, ...userSections(claims, role)]
+}
+
 /** `User alice (UA…)` */
 export function renderHeadline({name, sub, nats}: Claims): string {
   const kind = nats.type.split('_').map((word) => word.charAt(0).toUpperCase() + word.slice(1))
@@ -120,13 +142,17 @@ export function explain(claims: Claims): {text: string; result: Explained} {
     public_key: sub,
     signed_by: {public_key: iss, ...signer},
     valid,
-    claims,
+    claims: hideSecrets(claims) as Claims,
   }
   if (nats.type === 'account') {
     return {text: renderAccountClaims(name, claims as Claims<AccountClaims>, about), result}
   }
 
   const headline = renderHeadline(claims)
+  if (nats.type === 'authorization_response') {
+    const sections = responseSections(nats as AuthorizationResponseClaims)
+    return {text: renderRecord(headline, [{rows: about}, ...sections]), result}
+  }
   if (nats.type !== 'user') {
     const {operator_service_urls: urls, signing_keys: keys} = nats as OperatorClaims
     const rows: Row[] = [...about, ['Service URL(s)', urls], ['Signing Keys', keys]]

@@ -82,7 +82,7 @@ export function completeImport(
   }
 
   if (token !== undefined) imported.token = checkActivation(token, imported, own)
-  else if (source && exported?.token_req) imported.token = activation(source, imported, own)
+  else if (source && exported?.token_req) imported.token = signActivation(source, imported, own)
 
   checkCycle(account, imported)
   return imported
@@ -118,12 +118,18 @@ function findExport(source: Account, {subject, type}: Import, own: string): Expo
   return found
 }
 
-function activation(source: Account, {name, subject, type}: Import, own: string): string {
+/** @param exp seconds since 1970 */
+export function signActivation(
+  source: Account,
+  {name, subject, type}: Import | Export,
+  own: string,
+  exp?: number,
+): string {
   const {sub} = source.claims
   const signer = findPlainSigner(source)
   const issuer = signer.getPublicKey() === sub ? {} : {issuer_account: sub}
   return signJwt<ActivationClaims>(
-    {name, iss: '', sub: own, nats: {type: 'activation', subject, kind: type, ...issuer}},
+    {name, iss: '', sub: own, exp, nats: {type: 'activation', subject, kind: type, ...issuer}},
     signer,
   )
 }

@@ -38,6 +38,8 @@ const SEED = /\bS[UANCOX][A-Z2-7]{56}\b/
 const PUBLIC = /\b[UANCOX][A-Z2-7]{55}\b/
 const SEED_BYTES = 32
 
+export const hasSeed = (text: string): boolean => SEED.test(text)
+
 /**
  * Finds the first seed in a text, such as a key file or credentials, or else the first public key.
  *
@@ -178,7 +180,7 @@ export function verifies(key: KeyPair, data: Uint8Array, signature: string): boo
 
 const isCurve = (key: KeyPair) => kindOfKey(key.getPublicKey()) === 'curve'
 
-function requireSeed(key: KeyPair, action: string): void {
+export function requireSeed(key: KeyPair, action: string): void {
   try {
     key.getSeed()
   } catch {

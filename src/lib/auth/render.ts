@@ -16,7 +16,7 @@ import {
   type Operator,
   type User,
 } from './store.ts'
-import {permissionSections} from './user-limits.ts'
+import {hasPermissions, permissionSections, subjectSections} from './user-limits.ts'
 
 /* Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client (`stored…`). */
 
@@ -43,6 +43,7 @@ export function renderOperator(operator: Operator): string {
       system ? `${system.name} (${system.claims.sub})` : nats.system_account || 'not set',
     ],
     ['Signing Keys', nats.signing_keys?.length ? nats.signing_keys : undefined],
+    ['Requires Signing Keys', nats.strict_signing_key_usage || undefined],
   ])
 }
 
@@ -51,12 +52,43 @@ export function renderAccount(account: Account): string {
     ['Operator', account.operator.name],
     ['System Account', isSystem(account)],
   ]
-  return renderAccountClaims(
-    account.name,
-    account.claims,
-    about,
-    listUsers(account, ignoreBroken).length,
+  const {name, claims, operator} = account
+  const users = listUsers(account, ignoreBroken)
+  const known = [...users, ...listAccounts(operator, ignoreBroken)]
+  const label = (key: string) => {
+    const owner = known.find((one) => one.claims.sub === key)
+    return owner ? `${owner.name} (${key})` : key
+  }
+
+  return renderRecord(`Account ${name} (${claims.sub})`, [
+    ...accountSections(name, claims, about, users.length),
+    ...accessSections(claims.nats, label),
+  ])
+}
+
+/** @param label names a public key */
+function accessSections(nats: AccountClaims, label = (key: string) => key): Section[] {
+  const {authorization: callout, default_permissions: defaults = {}, revocations = {}} = nats
+  const sections = hasPermissions(defaults) ? subjectSections('Default Permissions', defaults) : []
+
+  if (callout?.auth_users?.length) {
+    const rows: Row[] = [
+      ['Service Users', callout.auth_users.map(label)],
+      ['Allowed Accounts', callout.allowed_accounts?.map(label) ?? 'only this one'],
+      ['Encryption Key', callout.xkey ?? 'none'],
+    ]
+    sections.push({title: 'Auth Callout', rows})
+  }
+
+  const revoked = Object.entries(revocations).map(
+    ([key, until]): Row => [
+      `Issued until ${shownTime(until)}`,
+      key === '*' ? 'all users' : label(key),
+    ],
   )
+  return revoked.length > 0
+    ? [...sections, {title: 'Revoked Credentials', rows: revoked}]
+    : sections
 }
 
 /**
@@ -68,12 +100,11 @@ export function renderAccountClaims(
   name: string,
   claims: Claims<AccountClaims>,
   about: Row[] = [],
-  users?: number,
 ): string {
-  return renderRecord(
-    `Account ${name} (${claims.sub})`,
-    accountSections(name, claims, about, users),
-  )
+  return renderRecord(`Account ${name} (${claims.sub})`, [
+    ...accountSections(name, claims, about),
+    ...accessSections(claims.nats),
+  ])
 }
 
 export function accountSections(

@@ -6,8 +6,9 @@ import {tryJson} from '../jetstream/api.ts'
 import {conform} from '../system/conform.ts'
 import {collectAnswers, noSystemAccount, type Servers} from '../system/servers.ts'
 import type {AccountClaims, Claims} from './claims.ts'
-import {readJwt} from './jwt.ts'
+import {readJwt, signJwt} from './jwt.ts'
 import {kindOfKey} from './nkeys.ts'
+import {type Account, listAccountSigners, signerAmong} from './store.ts'
 
 /*
  * Requests to servers in operator mode over the system account. Servers with the NATS resolver
@@ -95,6 +96,27 @@ function readUpdate(text: string): Update {
   const ok = error.description === '' && data.code === 200 && !isUnknown
   const why = isUnknown ? 'it has a memory resolver and does not know the account' : data.message
   return {server: server.name, ok, message: error.description || why}
+}
+
+/** @throws CliError unless all servers have removed the account */
+export async function removeFromServers(audience: Audience, {claims, operator}: Account) {
+  const signer = signerAmong(listAccountSigners(operator), `operator ${operator.name}`)
+  const request = {iss: '', sub: signer.getPublicKey(), nats: {accounts: [claims.sub]}}
+  const jwt = signJwt(request as unknown as Claims, signer)
+  const responses = await ask(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
+  if (!responses) throw notStored()
+
+  const updates = responses.map(readUpdate)
+  const failures = audience.names.flatMap((name) => {
+    const {ok = false, message = 'no response'} = updates.find(({server}) => server === name) ?? {}
+    return ok ? [] : `${name}: ${message}`
+  })
+  if (failures.length === 0) return
+
+  throw new CliError(`the account was not removed on ${failures.join('; ')}`, {
+    exitCode: failures.length < audience.names.length ? ExitCode.Partial : ExitCode.Failed,
+    hint: 'the store is unchanged; the resolver needs allow_delete: true',
+  })
 }
 
 export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}

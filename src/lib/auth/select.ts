@@ -8,6 +8,7 @@ import {configFolder} from '../os/platform.ts'
 import {pickName} from '../output/ask.ts'
 import {isErrorTerminal, isInputTerminal} from '../output/terminal.ts'
 import type {Role} from './claims.ts'
+import {kindOfKey} from './nkeys.ts'
 import {
   type Account,
   listAccounts,
@@ -155,6 +156,16 @@ export async function chooseUser(
   if (!first) throw new NotFoundError(`account ${account.name} has no user`, hint)
   return all.length === 1 ? first : pick(all, 'user')
 }
+
+/** The public key of a user, which need not be in the store if it is given as one. */
+export const findUserKey = (account: Account, user: string): string =>
+  kindOfKey(user) === 'user' ? user : find(listUsers(account), user, 'user').claims.sub
+
+/** Like `findUserKey`, for an account. */
+export const findAccountKey = (operator: Operator, account: string): string =>
+  kindOfKey(account) === 'account'
+    ? account
+    : find(listAccounts(operator), account, 'account').claims.sub
 
 /** A signing key of an account. Only roles have a template. */
 export type SigningKey = {key: string} & Partial<Role>

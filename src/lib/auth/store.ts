@@ -4,8 +4,8 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '../base/errors.ts'
 import {largest} from '../base/integers.ts'
 import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../os/files.ts'
-import {dataHome} from '../os/platform.ts'
 import type {AccountClaims, Claims, OperatorClaims, Role, Type, UserLimits} from './claims.ts'
+import {listKeyFolders, listStoreFolders, locate} from './folders.ts'
 import {readJwt} from './jwt.ts'
 import {extractKey, getSeed} from './nkeys.ts'
 
@@ -24,9 +24,8 @@ export type Operator = Entity<OperatorClaims>
 export type Account = Entity<AccountClaims> & {operator: Operator}
 export type User = Entity<UserLimits> & {account: Account}
 
-export const nscFolder = (): string => join(dataHome(), 'nats', 'nsc')
-const keysFolder = () => join(nscFolder(), 'keys')
-export const operatorFolder = (operator: string) => join(nscFolder(), 'stores', operator)
+export const keysFolder = (): string => listKeyFolders()[0]!
+export const operatorFolder = (operator: string) => locate(listStoreFolders(), operator)
 export const accountFolder = (operator: string, account: string) =>
   join(operatorFolder(operator), 'accounts', account)
 export const operatorFile = (name: string) => join(operatorFolder(name), `${name}.jwt`)
@@ -35,9 +34,9 @@ export const accountFile = ({name: operator}: Operator, name: string) =>
 export const userFile = ({name: account, operator}: Account, name: string) =>
   join(accountFolder(operator.name, account), 'users', `${name}.jwt`)
 export const keyFile = (publicKey: string): string =>
-  join(keysFolder(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
+  locate(listKeyFolders(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
 export const credsFile = (operator: string, account: string, user: string): string =>
-  join(keysFolder(), 'creds', operator, account, `${user}.creds`)
+  locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`)
 
 /** Called for each JWT that cannot be read. By default, the command fails at the first one. */
 export type OnBroken = (error: Error) => void
@@ -48,16 +47,16 @@ const fail: OnBroken = (error) => {
 }
 
 export const operators = (onBroken = fail): Operator[] =>
-  readAll(join(nscFolder(), 'stores'), '', onBroken, readOperator)
+  readAll(listStoreFolders(), '', onBroken, readOperator)
 
 export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
-  readAll(join(operatorFolder(operator.name), 'accounts'), '', onBroken, (name) =>
+  readAll([join(operatorFolder(operator.name), 'accounts')], '', onBroken, (name) =>
     readAccount(operator, name),
   )
 
 export const listUsers = (account: Account, onBroken = fail): User[] =>
   readAll(
-    join(accountFolder(account.operator.name, account.name), 'users'),
+    [join(accountFolder(account.operator.name, account.name), 'users')],
     '.jwt',
     onBroken,
     (name) => readUser(account, name),
@@ -81,14 +80,16 @@ function readEntity<C>(name: string, file: string, type: Type): Entity<C> | unde
   return text === undefined ? undefined : {name, file, ...readJwt<C>(text, file, type)}
 }
 
-/** Reads everything in a folder, sorted by name. */
+/** Reads everything in some folders, sorted by name. */
 function readAll<T>(
-  folder: string,
+  folders: string[],
   ending: string,
   onBroken: OnBroken,
   read: (name: string) => T | undefined,
 ): T[] {
-  const names = namesIn(folder).filter((name) => name.endsWith(ending) && !name.startsWith('.'))
+  const names = [...new Set(folders.flatMap(namesIn))]
+    .sort()
+    .filter((name) => name.endsWith(ending) && !name.startsWith('.'))
   return names.flatMap((name) => {
     try {
       return read(name.slice(0, name.length - ending.length)) ?? []
@@ -101,7 +102,7 @@ function readAll<T>(
 
 function namesIn(folder: string): string[] {
   try {
-    return readdirSync(folder).sort()
+    return readdirSync(folder)
   } catch (error) {
     if (isMissing(error)) return []
     throw error
@@ -138,7 +139,7 @@ export function signerAmong(publicKeys: string[], owner: string): KeyPair {
   }
   throw new CliError(`signing this needs the seed of ${owner}, which is not stored here`, {
     hint: publicKeys[0]
-      ? `save it in ${keyFile(publicKeys[0])}`
+      ? `save it in ${keyFile(publicKeys[0])}, or set NKEYS_PATH to the folder with the keys`
       : 'there is no signing key: nats auth operator keys add',
   })
 }

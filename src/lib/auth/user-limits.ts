@@ -1,11 +1,21 @@
 import {isIP} from 'node:net'
 import {UsageError} from '../base/errors.ts'
 import {quote} from '../base/text.ts'
-import {Flags, filterFlag, type Given, limit, repeatable, sizeLimit} from '../flags/flags.ts'
+import {
+  count,
+  Flags,
+  filterFlag,
+  type Given,
+  limit,
+  nanoseconds,
+  repeatable,
+  sizeLimit,
+} from '../flags/flags.ts'
 import {checkSubject} from '../message/subject.ts'
+import {span} from '../output/human.ts'
 import type {Row, Section} from '../output/record.ts'
 import {shownLimit} from './account-limits.ts'
-import type {Role, Rules, UserLimits} from './claims.ts'
+import type {Permissions, Role, Rules, UserLimits} from './claims.ts'
 
 /** The types of connections: their names on the command line, and those that servers use. */
 const CONNECTIONS: Record<string, string> = {
@@ -19,7 +29,7 @@ const CONNECTIONS: Record<string, string> = {
 
 const several = {multiple: true, multipleNonGreedy: true} as const
 
-export const userFlags = {
+export const permissionFlags = {
   'pub-allow': repeatable('SUBJECT', 'Subject the user may publish to'),
   'pub-deny': repeatable('SUBJECT', 'Subject the user may not publish to'),
   'sub-allow': repeatable(
@@ -27,6 +37,22 @@ export const userFlags = {
     'Subject the user may subscribe to, optionally with a queue group',
   ),
   'sub-deny': repeatable('SUBJECT', 'Subject the user may not subscribe to'),
+  'allow-pub-response': Flags.boolean({
+    allowNo: true,
+    summary: 'Allow replies to received requests; other subjects then need --pub-allow',
+  }),
+  'max-responses': count({summary: 'Allow this many replies to each request (default 1)'}),
+  'response-ttl': nanoseconds({summary: 'Allow replies for this long (default 2m)'}),
+}
+
+export const clearPermissions = Flags.boolean({
+  summary: 'Remove all allowed and denied subjects, and the permission to reply',
+})
+
+export const NO_PERMISSIONS: Permissions = {pub: {}, sub: {}, resp: undefined}
+
+export const userFlags = {
+  ...permissionFlags,
   subscriptions: limit(-1)({summary: 'Maximum subscriptions'}),
   payload: sizeLimit(-1)({summary: 'Maximum message size'}),
   data: limit(-1)({summary: 'Maximum total bytes sent by the user (ignored by servers)'}),
@@ -72,19 +98,7 @@ export const isLimiting = (flags: UserFlags): boolean =>
  */
 export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = false): void {
   const {subscriptions, payload, data, bearer, connection, address, hours, locale} = flags
-  limits.pub = changeRules(
-    limits.pub,
-    {allow: flags['pub-allow'], deny: flags['pub-deny']},
-    '--pub',
-    isRole,
-  )
-
-  limits.sub = changeRules(
-    limits.sub,
-    {allow: flags['sub-allow'], deny: flags['sub-deny']},
-    '--sub',
-    isRole,
-  )
+  applyPermissionFlags(limits, flags, isRole)
   if (subscriptions !== undefined) limits.subs = subscriptions
   if (payload !== undefined) limits.payload = payload
   if (data !== undefined) limits.data = data
@@ -93,6 +107,25 @@ export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = fa
   if (address) limits.src = address.map(checkNetwork)
   if (hours) limits.times = hours
   if (locale !== undefined) limits.times_location = timeZone(locale)
+}
+
+export function applyPermissionFlags(
+  permissions: Permissions,
+  flags: Given<typeof permissionFlags>,
+  isRole = false,
+): void {
+  const pub = {allow: flags['pub-allow'], deny: flags['pub-deny']}
+  const sub = {allow: flags['sub-allow'], deny: flags['sub-deny']}
+  permissions.pub = changeRules(permissions.pub, pub, '--pub', isRole)
+  permissions.sub = changeRules(permissions.sub, sub, '--sub', isRole)
+
+  const {'allow-pub-response': mayReply, 'max-responses': max, 'response-ttl': ttl} = flags
+  const {resp} = permissions
+  if (mayReply === false) {
+    delete permissions.resp
+  } else if (mayReply || max !== undefined || ttl !== undefined) {
+    permissions.resp = {max: max || resp?.max || 1, ttl: ttl ?? resp?.ttl ?? 0}
+  }
 }
 
 function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: boolean): Rules {
@@ -219,22 +252,9 @@ function timeZone(name: string): string {
 }
 
 export function permissionSections(limits: UserLimits): Section[] {
-  const {
-    pub = {},
-    sub = {},
-    resp,
-    times = [],
-    times_location: zone,
-    src,
-    allowed_connection_types: types,
-  } = limits
+  const {times = [], times_location: zone, src, allowed_connection_types: types} = limits
 
   const hours = times.map(({start, end}) => `${start} to ${end}${zone ? ` (${zone})` : ''}`)
-  const rows = ({allow = [], deny = []}: Rules): Row[] => [
-    ['Allow', allow.length > 0 ? allow : 'all subjects'],
-    ['Deny', deny.length > 0 ? deny : undefined],
-  ]
-
   return [
     {
       title: 'Limits',
@@ -247,12 +267,30 @@ export function permissionSections(limits: UserLimits): Section[] {
         ['Hours', hours.length > 0 ? hours : undefined],
       ],
     },
-    {title: 'Permissions', rows: []},
-    {title: 'Publish', indent: 2, rows: rows(pub)},
+    ...subjectSections('Permissions', limits),
+  ]
+}
+
+export function subjectSections(title: string, {pub = {}, sub = {}, resp}: Permissions): Section[] {
+  const rows = ({allow = [], deny = []}: Rules, otherwise = 'all subjects'): Row[] => [
+    ['Allow', allow.length > 0 ? allow : otherwise],
+    ['Deny', deny.length > 0 ? deny : undefined],
+  ]
+  const replies: Row[] = [
+    ['Most', String(resp?.max)],
+    ['Within', resp?.ttl ? span(resp.ttl) : undefined],
+  ]
+
+  return [
+    {title, rows: []},
+    {title: 'Publish', indent: 2, rows: rows(pub, resp && 'only replies')},
     {title: 'Subscribe', indent: 2, rows: rows(sub)},
-    ...(resp ? [{title: 'Responses', indent: 2, rows: [['Most', String(resp.max)]] as Row[]}] : []),
+    ...(resp ? [{title: 'Responses', indent: 2, rows: replies}] : []),
   ]
 }
 
 export const restricts = ({allow = [], deny = []}: Rules = {}): boolean =>
   allow.length + deny.length > 0
+
+export const hasPermissions = ({pub, sub, resp}: Permissions = {}): boolean =>
+  restricts(pub) || restricts(sub) || resp !== undefined

@@ -24,9 +24,10 @@ type UserAndPassword = {user: Setting; password: Setting}
  * and both over the context. If they come from the same place, it is as in the Go client:
  *
  * - a login in the URL > a token, and user and password (but not those of a context);
- * - user and password > creds > nkey > JWT and seed.
+ * - creds > nkey > JWT and seed; user and password > nkey.
  *
- * A token is sent in addition to user and password or a key, and so is a login in the URL.
+ * A token is sent in addition to user and password or a key, and so is a login in the URL. User and
+ * password are sent with a JWT from the same place, which an auth callout needs as its sentinel.
  */
 export function chooseLogin(settings: Settings, server: Server): Login {
   // A server of `server exec` needs no login, and would refuse all but that of its system account.
@@ -68,12 +69,16 @@ export function chooseMethod(settings: Settings): {
   const [key, ...others] = keys.toSorted((a, b) => rank(a) - rank(b))
   if (!key) return {pair, unused: []}
 
-  if (pair && rankSources(pair.user, pair.password) <= rank(key)) {
+  const pairRank = rankSources(pair?.user, pair?.password)
+  const isTogether = pairRank === rank(key) && key.kind !== 'nkey'
+  if (pair && pairRank <= rank(key) && !isTogether) {
     return {pair, unused: keys.map((one) => `${describe(one)}: user and password take precedence`)}
   }
 
-  const losers = [...(pair ? [describeSource(pair.user, 'user')] : []), ...others.map(describe)]
-  return {key, unused: losers.map((loser) => `${loser}: ${describe(key)} takes precedence`)}
+  const losers = others.map(describe)
+  if (pair && !isTogether) losers.unshift(describeSource(pair.user, 'user'))
+  const unused = losers.map((loser) => `${loser}: ${describe(key)} takes precedence`)
+  return {key, pair: isTogether ? pair : undefined, unused}
 }
 
 function addFromUrl(

@@ -65,7 +65,10 @@ async function createAuthenticator(login: Login, settings: Settings): Promise<Au
       : undefined
   const {user, password: pass, token: auth_token} = login
   // Several kinds may be sent together, as with multiAuthenticator of nats.js.
-  return (nonce) => ({user, pass, auth_token, ...sign?.(nonce)}) as ReturnType<Authenticator>
+  // A JWT needs no nkey, which a server with nkey users would prefer to the password.
+  const omitted = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
+  return (nonce) =>
+    ({user, pass, auth_token, ...sign?.(nonce), ...omitted}) as ReturnType<Authenticator>
 }
 
 const HTTP_NOTICE_MS = 300

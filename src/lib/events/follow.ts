@@ -87,6 +87,7 @@ const SERVER_EVENTS: Source[] = [
   ['Client Connection events', '$SYS.ACCOUNT.*.CONNECT'],
   ['Client Disconnection events', '$SYS.ACCOUNT.*.DISCONNECT'],
   ['Authentication Errors events', '$SYS.SERVER.*.CLIENT.AUTH.ERR'],
+  ['Auth Callout events', '$SYS.ACCOUNT.CLIENT.AUTH.ERR'],
   ['Server Shutdown events', '$SYS.SERVER.*.SHUTDOWN'],
   ['Lame Duck Mode events', '$SYS.SERVER.*.LAMEDUCK'],
   ['OCSP events', '$SYS.SERVER.*.OCSP.PEER.>'],

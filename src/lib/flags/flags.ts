@@ -364,7 +364,12 @@ export function metadataMap(values: string[]): Record<string, string> {
   )
 }
 
-type TextOptions = {char?: 'S' | 'O'; aliases?: string[]; emptyIsNone?: boolean}
+type TextOptions = {
+  char?: 'S' | 'O'
+  aliases?: string[]
+  emptyIsNone?: boolean
+  mayBeEmpty?: boolean
+}
 
 export const text = (helpValue: string, summary: string, options: TextOptions = {}) =>
   string({helpValue, summary, ...options})

@@ -52,6 +52,8 @@ export function splitCommand(
 
 type ProgramResult = {
   stdout: Buffer
+  /** Empty unless it is kept. */
+  stderr: Buffer
   /** `exit status 3`, `killed by SIGTERM`, `no such program`; absent after exit status 0. */
   failure?: string
 }
@@ -60,19 +62,22 @@ type ProgramResult = {
 export async function runProgram(
   [file, ...args]: string[],
   input: Uint8Array,
-  options: {env?: Variables; signal?: AbortSignal} = {},
+  options: {env?: Variables; signal?: AbortSignal; keepsStderr?: boolean} = {},
 ): Promise<ProgramResult> {
   const {default: spawn} = await import('cross-spawn')
   return new Promise((resolve) => {
     const chunks: Buffer[] = []
-    const end = (failure?: string) => resolve({stdout: Buffer.concat(chunks), failure})
+    const errors: Buffer[] = []
+    const end = (failure?: string) =>
+      resolve({stdout: Buffer.concat(chunks), stderr: Buffer.concat(errors), failure})
     try {
       const child = spawn(file!, args, {
         env: {...process.env, ...options.env},
-        stdio: ['pipe', 'pipe', 'inherit'],
+        stdio: ['pipe', 'pipe', options.keepsStderr ? 'pipe' : 'inherit'],
         signal: options.signal,
       })
       child.stdout!.on('data', (chunk) => chunks.push(chunk))
+      child.stderr?.on('data', (chunk) => errors.push(chunk))
       child.on('error', (error: NodeJS.ErrnoException) =>
         end(error.code === 'ENOENT' ? 'no such program' : error.message),
       )

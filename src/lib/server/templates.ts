@@ -24,7 +24,7 @@ type Template = {
   create(servers: TemplateServers, choices: Choices): Promise<Files>
 }
 
-export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'tls'
+export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'callout' | 'tls'
 
 /**
  * Templates for a configuration of each server (NAME.conf) and contexts for a user of the account
@@ -115,6 +115,35 @@ export const templates: Record<TemplateName, Template> = {
       }
     },
   },
+  callout: {
+    summary: 'One server that asks an auth callout service about each login',
+    servers: [''],
+    async create([server], choices) {
+      const {newKey} = await import('../auth/nkeys.ts')
+      const issuer = newKey('account')
+      const password = generatePassword()
+      const service = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`
+      const {accounts, contexts} = await users(formatUrl(server), choices, service)
+      const callout = `
+authorization {
+  auth_callout {
+    issuer: ${issuer.getPublicKey()}
+    account: AUTH
+    # These users bypass the callout.
+    auth_users: [auth, app, sys]
+  }
+}
+`
+
+      const login = {url: formatUrl(server), user: 'auth', password}
+      return {
+        [`${server.name}.conf`]: basics(server) + accounts + callout,
+        'issuer.nk': Buffer.from(issuer.getSeed()).toString(),
+        'auth.json': contextToText({...emptyContext, ...login}),
+        ...contexts,
+      }
+    },
+  },
   tls: {
     summary: 'One server with JetStream and TLS, for an existing certificate',
     servers: [''],
@@ -152,8 +181,12 @@ jetstream {
 `
 }
 
-/** The accounts APP and SYS with a user each, and contexts for them. */
-async function users(url: string, {ca}: Choices) {
+/**
+ * The accounts APP and SYS with a user each, and contexts for them.
+ *
+ * @param more the configuration of further accounts
+ */
+async function users(url: string, {ca}: Choices, more = '') {
   const passwords = {app: generatePassword(), sys: generatePassword()}
   // For these long random passwords, a higher cost would only slow down logins.
   const [app, sys] = await Promise.all([
@@ -163,7 +196,7 @@ async function users(url: string, {ca}: Choices) {
 
   const accounts = `# Hashes for more users: nats server passwd
 accounts {
-  APP {
+${more}  APP {
     jetstream: enabled
     users: [{user: app, password: "${app}"}]
   }

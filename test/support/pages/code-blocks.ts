@@ -30,7 +30,7 @@ export async function typeInto(
     await expect.poll(() => codes().length, {message: line, timeout: 120_000}).toBe(i + 1)
 
     const code = `exit code ${line.includes('--dry-run') ? 10 : 0}`
-    expect({line, code: codes()[i], output: output().slice(before)}).toMatchObject({code})
+    expect(codes()[i], `${line}\n${output().slice(before)}`).toBe(code)
     if (line.endsWith('&')) {
       await expect
         .poll(
@@ -40,7 +40,7 @@ export async function typeInto(
               .replace(/exit code 0\n/, ''),
           {message: line},
         )
-        .not.toBe('')
+        .toMatch(line.includes('auth callout') ? /Listening/ : /./s)
     }
   }
 

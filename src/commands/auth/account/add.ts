@@ -49,6 +49,7 @@ export default class AuthAccountAdd extends NatsCommand {
     const isGiven =
       flags.defaults ||
       flags.jetstream !== undefined ||
+      flags['js-tier'] !== undefined ||
       flags['js-disk'] !== undefined ||
       flags['js-memory'] !== undefined
     const jetstream = isGiven ? flags.jetstream : await askYes('Allow JetStream?', '--defaults')

@@ -1,31 +1,90 @@
+import type {KeyPair} from '@nats-io/nkeys'
 import {
   accountContradictions,
   accountFlags,
   applyAccountFlags,
+  removeTier,
+  tierFlag,
 } from '../../../lib/auth/account-limits.ts'
+import {applyCalloutFlags, calloutFlags} from '../../../lib/auth/callout/settings.ts'
 import {changeAccount} from '../../../lib/auth/change.ts'
+import type {AccountClaims} from '../../../lib/auth/claims.ts'
 import {AccountCommand} from '../../../lib/auth/command.ts'
+import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
+import {applyRevocationFlags, revocationFlags} from '../../../lib/auth/revocations.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {
+  applyPermissionFlags,
+  clearPermissions,
+  hasPermissions,
+  permissionFlags,
+} from '../../../lib/auth/user-limits.ts'
+import {examples, type Given} from '../../../lib/flags/flags.ts'
+
+const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
 
 export default class AuthAccountEdit extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Edit an account'
   static override description =
-    'Settings without a flag are kept; --tags adds tags. Push the change to servers with the NATS resolver: `nats auth account push`.'
+    `Settings without a flag are kept; --tags adds tags, and other lists are replaced. Push the change to servers with the NATS resolver: \`nats auth account push\`.
+
+Permissions are the defaults for users that have none of their own. With --callout-user, an auth callout decides about all other users of the account: see \`nats help accounts\`.`
   static override aliases = ['update']
-  static override examples = examples('SHOP --js-disk 10GB --js-streams 20')
+  static override examples = examples(
+    'SHOP --js-disk 10GB --js-streams 20',
+    'SHOP --revoke alice',
+    'SHOP --callout-user alice --callout-account BUYER --callout-xkey generate',
+  )
   static override args = {account: accountArg}
-  static override flags = {operator: operatorFlag, ...accountFlags}
-  static override contradictions = accountContradictions
+  static override flags = {
+    operator: operatorFlag,
+    ...accountFlags,
+    'no-tags': tagFlag('Tag to remove'),
+    'rm-js-tier': tierFlag({summary: 'Remove the limits for streams with this many replicas'}),
+    ...defaultPermissionFlags,
+    ...revocationFlags,
+    ...calloutFlags,
+  }
+  static override contradictions = [
+    ...accountContradictions,
+    {'no-callout': ['callout-user', 'callout-account', 'callout-xkey']},
+  ]
 
   async run() {
     const {flags, account} = await this.parseAccount(AuthAccountEdit)
+    const keys: KeyPair[] = []
 
-    const changed = await changeAccount(account, (claims) => applyAccountFlags(claims, flags))
+    const changed = await changeAccount(
+      account,
+      (claims) => {
+        const {nats} = claims
+        applyAccountFlags(claims, flags)
+        if (flags['rm-js-tier']) removeTier(nats, flags['rm-js-tier'])
+        if (flags['no-tags']) Object.assign(nats, withTags(nats.tags, [], flags['no-tags']))
+        applyDefaultPermissions(nats, flags)
+        applyRevocationFlags(nats, account, flags)
+        applyCalloutFlags(nats, account, flags, keys)
+      },
+      keys,
+    )
 
     this.log(renderAccount(changed))
+    if (flags.revoke) {
+      this.notice(`push the revocation to the servers: nats auth account push ${account.name}`)
+    }
     return storedAccount(changed)
+  }
+}
+
+function applyDefaultPermissions(
+  nats: AccountClaims,
+  flags: Given<typeof defaultPermissionFlags>,
+): void {
+  const permissions = flags['clear-permissions'] ? {} : {...nats.default_permissions}
+  applyPermissionFlags(permissions, flags)
+  if (hasPermissions(permissions) || hasPermissions(nats.default_permissions)) {
+    nats.default_permissions = permissions
   }
 }

@@ -1,6 +1,7 @@
 import {AccountCommand} from '../../../lib/auth/command.ts'
 import {secretsFlag} from '../../../lib/auth/flags.ts'
 import {renderAccount, storedAccount} from '../../../lib/auth/render.ts'
+import {listRevocations} from '../../../lib/auth/revocations.ts'
 import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
 import {examples} from '../../../lib/flags/flags.ts'
 
@@ -16,6 +17,11 @@ export default class AuthAccountInfo extends AccountCommand {
     const {flags, account} = await this.parseAccount(AuthAccountInfo)
 
     this.log(renderAccount(account))
-    return storedAccount(account, flags)
+    const revocations = listRevocations(account)
+    return {
+      ...storedAccount(account, flags),
+      callout: account.claims.nats.authorization,
+      revocations: revocations.length > 0 ? revocations : undefined,
+    }
   }
 }

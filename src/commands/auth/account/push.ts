@@ -1,44 +1,89 @@
-import {AccountCommand} from '../../../lib/auth/command.ts'
+import {describeDifferences} from '../../../lib/auth/differences.ts'
 import {shownTime} from '../../../lib/auth/render.ts'
-import {lookUp, push, serverNames} from '../../../lib/auth/resolver.ts'
-import {accountArg, operatorFlag} from '../../../lib/auth/select.ts'
-import {CliError, ExitCode} from '../../../lib/base/errors.ts'
-import {examples, Flags, force} from '../../../lib/flags/flags.ts'
+import {type Audience, lookUp, push, type Update} from '../../../lib/auth/resolver.ts'
+import {ResolverCommand} from '../../../lib/auth/resolver-command.ts'
+import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '../../../lib/auth/select.ts'
+import {type Account, listAccounts} from '../../../lib/auth/store.ts'
+import {CliError, ExitCode, UsageError} from '../../../lib/base/errors.ts'
+import {confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
+import {counted} from '../../../lib/output/human.ts'
 
-export default class AuthAccountPush extends AccountCommand {
+type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
+type Options = {show?: boolean; force?: boolean; 'dry-run'?: boolean}
+
+export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
     'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version. The exit code is 9 if some servers rejected it, and 1 if all did.'
-  static override examples = examples('SHOP --context ACME-sys')
+  static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
     operator: operatorFlag,
+    all: Flags.boolean({char: 'A', summary: 'Show which accounts differ, ask, and push these'}),
     show: Flags.boolean({summary: 'Print the JWT as well'}),
-    force,
+    ...confirmation,
   }
 
+  /** With `--all` or `--dry-run`, `differences` and a list of `accounts`. */
   async run() {
-    const {flags, account} = await this.parseAccount(AuthAccountPush)
+    const {args, flags} = await this.parse(AuthAccountPush)
+    if (flags.all && args.account !== undefined) throw new UsageError('give an account or --all')
+    const accounts = flags.all
+      ? listAccounts(await chooseOperator(flags.operator))
+      : [await chooseAccount(args.account, flags.operator)]
     this.finishChanges()
-    const {name, jwt, claims} = account
-    const names = await serverNames(await this.servers())
+    const audience = await this.findAudience()
+    if (flags.all || flags['dry-run']) return this.pushDiffering(audience, accounts, flags)
 
-    const audience = {
-      nc: await this.connect(),
-      names,
-      timeout: (await this.settings()).timeout.value,
-    }
-
-    const before = await lookUp(audience, claims.sub)
+    const account = accounts[0]!
+    const before = await lookUp(audience, account.claims.sub)
     const kept = before !== 'memory'
-    if (kept && before && Number(before.claims.iat) > Number(claims.iat)) {
+    if (kept && before && Number(before.claims.iat) > Number(account.claims.iat)) {
       await this.confirm(
-        `Replace a newer version of account ${name}, of ${shownTime(before.claims.iat)}?`,
+        `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
         flags,
       )
     }
 
+    const result = await this.pushOne(audience, account, kept, flags)
+    checkAccepted([result], result)
+    return result
+  }
+
+  private async pushDiffering(audience: Audience, accounts: Account[], flags: Options) {
+    const differences: {[account: string]: string[]} = {}
+    const differing: {account: Account; kept: boolean}[] = []
+    for (const account of accounts) {
+      const before = await lookUp(audience, account.claims.sub)
+      const lines = compare(account, before)
+      if (lines.length === 0) continue
+
+      differences[account.name] = lines
+      differing.push({account, kept: before !== 'memory'})
+      this.announce([`Account ${account.name}`, ...lines].join('\n  '), flags)
+    }
+
+    const result = {differences, accounts: [] as Pushed[]}
+    const effect = `${differing.length} of ${counted(accounts.length, 'account')}`
+    if (flags['dry-run']) return this.preview(`push ${effect}`, result, differing.length > 0)
+    if (differing.length === 0) this.log('The servers have all accounts as they are in the store')
+    else await this.confirm(`Push ${effect}?`, flags)
+
+    for (const {account, kept} of differing) {
+      result.accounts.push(await this.pushOne(audience, account, kept, flags))
+    }
+    checkAccepted(result.accounts, result)
+    return result
+  }
+
+  private async pushOne(
+    audience: Audience,
+    {name, jwt, claims}: Account,
+    kept: boolean,
+    flags: Options,
+  ): Promise<Pushed> {
+    const {names} = audience
     if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
     this.log(`Updating account ${name} (${claims.sub}) on ${names.length} server(s)\n`)
 
@@ -59,11 +104,27 @@ export default class AuthAccountPush extends AccountCommand {
       )
     }
 
-    const result = {name, public_key: claims.sub, kept, servers: updates}
-    if (failed.length === 0) return result
-
-    const exitCode = failed.length < updates.length ? ExitCode.Partial : ExitCode.Failed
-    const where = failed.map(({server}) => server).join(', ')
-    throw new CliError(`the account was not updated on ${where}`, {exitCode, result})
+    return {name, public_key: claims.sub, kept, servers: updates}
   }
+}
+
+function compare({claims}: Account, before: Awaited<ReturnType<typeof lookUp>>): string[] {
+  if (before === 'memory') return ['not compared, because no server stores accounts']
+  if (!before) return ['new']
+
+  const lines = describeDifferences(before.claims, claims)
+  const isNewer = lines.length > 0 && Number(before.claims.iat) > Number(claims.iat)
+  const warning = `WARNING: the servers have a newer version, of ${shownTime(before.claims.iat)}`
+  return isNewer ? [warning, ...lines] : lines
+}
+
+function checkAccepted(pushed: Pushed[], result: object): void {
+  const updates = pushed.flatMap(({servers}) => servers)
+  const failed = updates.filter(({ok}) => !ok)
+  if (failed.length === 0) return
+
+  const exitCode = failed.length < updates.length ? ExitCode.Partial : ExitCode.Failed
+  const where = [...new Set(failed.map(({server}) => server))].join(', ')
+  const what = pushed.length > 1 ? 'some accounts were' : 'the account was'
+  throw new CliError(`${what} not updated on ${where}`, {exitCode, result})
 }

@@ -1,37 +1,37 @@
 import {writeNew} from '../../../lib/auth/files.ts'
+import {planAccountImport} from '../../../lib/auth/import.ts'
 import {renderAccountClaims} from '../../../lib/auth/render.ts'
-import {query, serverNames} from '../../../lib/auth/resolver.ts'
-import {chooseAccount} from '../../../lib/auth/select.ts'
-import {NatsCommand} from '../../../lib/command.ts'
-import {Args, examples, override, text} from '../../../lib/flags/flags.ts'
+import {query} from '../../../lib/auth/resolver.ts'
+import {ResolverCommand} from '../../../lib/auth/resolver-command.ts'
+import {chooseAccount, chooseOperator} from '../../../lib/auth/select.ts'
+import {Args, examples, Flags, override, text} from '../../../lib/flags/flags.ts'
 
-export default class AuthAccountQuery extends NatsCommand {
+export default class AuthAccountQuery extends ResolverCommand {
   readonly impact = 'reads'
   static override summary = 'Show an account as stored on the servers'
   static override description =
     'Needs a user of the system account, and servers with the NATS resolver.'
   static override aliases = ['pull']
-  static override examples = examples('SHOP shop.jwt --context ACME-sys')
+  static override examples = examples(
+    'SHOP shop.jwt --context ACME-sys',
+    'APP --save --context ACME-sys',
+  )
   static override args = {
     account: Args.string({required: true, description: 'Name or public key of the account'}),
     output: Args.string({description: 'File to write its JWT to'}),
   }
   static override flags = {
     operator: text('OPERATOR', 'Operator whose stored account has this name'),
-    force: override('Replace an existing file'),
+    save: Flags.boolean({summary: 'Save it in the store; asks before replacing another version'}),
+    force: override('Replace an existing file, or the stored account'),
   }
 
   async run() {
     const {args, flags} = await this.parse(AuthAccountQuery)
-    const names = await serverNames(await this.servers())
-    const audience = {
-      nc: await this.connect(),
-      names,
-      timeout: (await this.settings()).timeout.value,
-    }
+    const audience = await this.findAudience()
     const {operator} = flags
     const wanted =
-      operator === undefined
+      operator === undefined || flags.save
         ? args.account
         : (await chooseAccount(args.account, operator)).claims.sub
 
@@ -39,6 +39,11 @@ export default class AuthAccountQuery extends NatsCommand {
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
     this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
+    if (flags.save) {
+      const plan = planAccountImport(await chooseOperator(operator), {jwt, claims})
+      await this.store(plan, flags)
+      this.notice(`Saved ${plan.title} in the store`)
+    }
     return {...claims, token: jwt}
   }
 }

@@ -1,9 +1,13 @@
+import {hasJetStream} from '../../../lib/auth/account-limits.ts'
 import {changeOperator} from '../../../lib/auth/change.ts'
 import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/auth/flags.ts'
 import {renderOperator, storedOperator} from '../../../lib/auth/render.ts'
-import {chooseOperator, operatorArg} from '../../../lib/auth/select.ts'
+import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/auth/select.ts'
+import {untrustedAccounts} from '../../../lib/auth/server-config.ts'
+import {listAccounts, listUserSigners, listUsers, type Operator} from '../../../lib/auth/store.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples} from '../../../lib/flags/flags.ts'
+import {examples, Flags, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
   readonly impact = 'writes'
@@ -13,17 +17,63 @@ export default class AuthOperatorEdit extends NatsCommand {
   static override aliases = ['update']
   static override examples = examples('ACME --account-server nats://127.0.0.1:4222 --no-tags prod')
   static override args = {name: operatorArg}
-  static override flags = {...operatorFlags, 'no-tags': tagFlag('Tag to remove')}
+  static override flags = {
+    ...operatorFlags,
+    'no-tags': tagFlag('Tag to remove'),
+    'require-signing-keys': Flags.boolean({
+      allowNo: true,
+      summary: 'Accept only accounts and users that a signing key has signed',
+    }),
+    'system-account': text('ACCOUNT', 'System account: its name, or its public key'),
+  }
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorEdit)
     const operator = await chooseOperator(args.name)
 
-    const changed = await changeOperator(operator, (nats) =>
-      applyOperatorFlags(nats, flags, flags['no-tags']),
-    )
+    const {'require-signing-keys': isStrict, 'system-account': system} = flags
+
+    const changed = await changeOperator(operator, (nats) => {
+      applyOperatorFlags(nats, flags, flags['no-tags'])
+      if (isStrict && !nats.signing_keys?.length) {
+        const hint = `add one: nats auth operator keys add ${operator.name}`
+        throw new UsageError(`operator ${operator.name} has no signing key`, hint)
+      }
+      if (isStrict !== undefined) nats.strict_signing_key_usage = isStrict || undefined
+      if (system !== undefined) nats.system_account = findSystemKey(operator, system)
+    })
 
     this.log(renderOperator(changed))
+    if (isStrict) for (const problem of listRejected(changed)) this.warn(problem)
+    if (isStrict !== undefined || system !== undefined) {
+      this.notice(
+        `restart the servers with a new configuration: nats server generate --operator ${operator.name}`,
+      )
+    }
     return storedOperator(changed)
   }
+}
+
+function findSystemKey(operator: Operator, name: string): string {
+  const key = findAccountKey(operator, name)
+  const account = listAccounts(operator).find(({claims}) => claims.sub === key)
+  if (!hasJetStream(account?.claims.nats.limits)) return key
+
+  throw new UsageError(
+    `--system-account: ${name} has JetStream, which a system account cannot have`,
+    'choose another account',
+  )
+}
+
+/** The accounts and users that an identity key has signed. */
+function listRejected(operator: Operator): string[] {
+  const accounts = listAccounts(operator)
+  const users = accounts
+    .flatMap((account) => listUsers(account))
+    .filter(({claims, account}) => !listUserSigners(account).includes(claims.iss))
+    .map(
+      ({name, account}) =>
+        `servers reject user ${name} of ${account.name}; it needs new credentials: nats auth account edit ${account.name}, then nats auth user credential FILE ${name} ${account.name}`,
+    )
+  return [...untrustedAccounts(accounts), ...users]
 }

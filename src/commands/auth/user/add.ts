@@ -20,6 +20,7 @@ export default class AuthUserAdd extends AccountCommand {
   static override aliases = ['create', 'new']
   static override examples = examples(
     'bob SHOP --credential bob.creds --defaults',
+    'stock SHOP --sub-allow stock.get --allow-pub-response',
     'eve SHOP --pub-allow "orders.>" --sub-allow "_INBOX.>" --connection ws',
   )
   static override args = {

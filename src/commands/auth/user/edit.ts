@@ -4,10 +4,16 @@ import {tagFlag, withTags} from '../../../lib/auth/flags.ts'
 import {renderUser, storedUser} from '../../../lib/auth/render.ts'
 import {chooseUser, operatorFlag, userArgs} from '../../../lib/auth/select.ts'
 import {findUserRole} from '../../../lib/auth/store.ts'
-import {applyUserFlags, isLimiting, userFlags} from '../../../lib/auth/user-limits.ts'
+import {
+  applyUserFlags,
+  clearPermissions,
+  isLimiting,
+  NO_PERMISSIONS,
+  userFlags,
+} from '../../../lib/auth/user-limits.ts'
 import {UsageError} from '../../../lib/base/errors.ts'
 import {NatsCommand} from '../../../lib/command.ts'
-import {examples, Flags, text} from '../../../lib/flags/flags.ts'
+import {examples, text} from '../../../lib/flags/flags.ts'
 
 export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'
@@ -20,7 +26,7 @@ export default class AuthUserEdit extends NatsCommand {
   static override flags = {
     operator: operatorFlag,
     ...userFlags,
-    'clear-permissions': Flags.boolean({summary: 'Remove all allowed and denied subjects'}),
+    'clear-permissions': clearPermissions,
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
     credential: text('FILE', 'Write a credentials file, replacing an existing one'),
@@ -38,7 +44,7 @@ export default class AuthUserEdit extends NatsCommand {
     }
 
     const changed = await changeUser(user, (nats) => {
-      if (flags['clear-permissions']) Object.assign(nats, {pub: {}, sub: {}})
+      if (flags['clear-permissions']) Object.assign(nats, NO_PERMISSIONS)
       if (!role) applyUserFlags(nats, flags)
       if (flags.tags || flags['no-tags']) {
         Object.assign(nats, withTags(nats.tags, flags.tags, flags['no-tags']))

@@ -16,12 +16,18 @@ export type CalloutRequest = Json & {
 
 export const UNLIMITED_USER = {subs: -1, data: -1, payload: -1}
 
-/** Admits a client with a user JWT, or refuses it with a reason that the server publishes. */
+/**
+ * Admits a client with a user JWT, or refuses it with a reason that the server publishes.
+ *
+ * @param account the public key of the account, if `issuer` is one of its signing keys
+ */
 export function signResponse(
   {user_nkey, server_id}: CalloutRequest,
   verdict: {jwt: string} | {error: string},
   issuer: KeyPair,
+  account = issuer.getPublicKey(),
 ): string {
-  const nats = {type: 'authorization_response' as const, ...verdict}
+  const issuer_account = account === issuer.getPublicKey() ? undefined : account
+  const nats = {type: 'authorization_response' as const, issuer_account, ...verdict}
   return signJwt({iss: issuer.getPublicKey(), sub: user_nkey, aud: server_id.id, nats}, issuer)
 }

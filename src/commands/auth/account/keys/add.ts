@@ -5,30 +5,39 @@ import {AccountCommand} from '../../../../lib/auth/command.ts'
 import {newKey} from '../../../../lib/auth/nkeys.ts'
 import {renderRole} from '../../../../lib/auth/render.ts'
 import {accountArg, operatorFlag} from '../../../../lib/auth/select.ts'
-import {listRoles} from '../../../../lib/auth/store.ts'
-import {applyUserFlags, NO_LIMITS, userFlags} from '../../../../lib/auth/user-limits.ts'
-import {CliError, ExitCode} from '../../../../lib/base/errors.ts'
-import {Args, examples, filterFlag} from '../../../../lib/flags/flags.ts'
+import {type Account, listRoles} from '../../../../lib/auth/store.ts'
+import {applyUserFlags, isLimiting, NO_LIMITS, userFlags} from '../../../../lib/auth/user-limits.ts'
+import {CliError, ExitCode, UsageError} from '../../../../lib/base/errors.ts'
+import {Args, examples, Flags, filterFlag} from '../../../../lib/flags/flags.ts'
 import {askText} from '../../../../lib/output/ask.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {
   readonly impact = 'writes'
-  static override summary = 'Create a role (scoped signing key)'
+  static override summary = 'Create a role (scoped signing key), or a plain signing key'
   static override description =
     'Create users with it: `nats auth user add NAME ACCOUNT --key ROLE`. Everything not restricted by a flag is allowed.'
   static override aliases = ['new', 'a', 'n']
   static override examples = examples(
     'SHOP reader --sub-allow "orders.>" --pub-deny ">" --description "Sees orders"',
+    'SHOP --plain',
   )
   static override args = {account: accountArg, role: Args.string({description: 'Name of the role'})}
   static override flags = {
     operator: operatorFlag,
     description: filterFlag('TEXT', 'Description of the role'),
+    plain: Flags.boolean({
+      summary: 'Create a signing key without a role, whose users have their own permissions',
+    }),
     ...userFlags,
   }
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
+    if (flags.plain) {
+      if (args.role === undefined && !isLimiting(flags)) return this.addPlainKey(account)
+      throw new UsageError('--plain: such a key has neither a name nor permissions')
+    }
+
     const name = args.role ?? (await askText('Name of the role', 'ROLE'))
     if (listRoles(account).some(({role}) => role === name)) {
       throw new CliError(`account ${account.name} has a role ${name} already`, {
@@ -57,5 +66,19 @@ export default class AuthAccountKeysAdd extends AccountCommand {
 
     this.log(renderRole(role))
     return role
+  }
+
+  private async addPlainKey(account: Account) {
+    const key = newKey('account')
+    await changeAccount(
+      account,
+      ({nats}) => {
+        nats.signing_keys = [...(nats.signing_keys ?? []), key.getPublicKey()]
+      },
+      [key],
+    )
+
+    this.log(key.getPublicKey())
+    return {key: key.getPublicKey()}
   }
 }

@@ -1,21 +1,46 @@
+import {type KeyUse, listOperatorKeys} from '../../../../lib/auth/keys.ts'
 import {chooseOperator, operatorArg} from '../../../../lib/auth/select.ts'
-import {hasKey} from '../../../../lib/auth/store.ts'
+import {hasKey, type Operator} from '../../../../lib/auth/store.ts'
 import {NatsCommand} from '../../../../lib/command.ts'
-import {examples} from '../../../../lib/flags/flags.ts'
+import {examples, Flags} from '../../../../lib/flags/flags.ts'
+import {renderTable} from '../../../../lib/output/table.ts'
 
 export default class AuthOperatorKeysList extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List operator signing keys'
   static override aliases = ['ls']
-  static override examples = examples('ACME')
+  static override examples = examples('ACME', 'ACME --all')
   static override args = {name: operatorArg}
+  static override flags = {
+    all: Flags.boolean({
+      summary: 'List all keys of its accounts and users too, and which seeds are missing',
+    }),
+  }
 
-  async run() {
-    const {args} = await this.parse(AuthOperatorKeysList)
+  /** `--all` adds `owner` and `purpose`. */
+  async run(): Promise<(Partial<KeyUse> & Pick<KeyUse, 'public_key' | 'seed_in_store'>)[]> {
+    const {args, flags} = await this.parse(AuthOperatorKeysList)
+    const operator = await chooseOperator(args.name)
+    if (flags.all) return this.listAll(operator)
 
-    const keys = (await chooseOperator(args.name)).claims.nats.signing_keys ?? []
-
+    const keys = operator.claims.nats.signing_keys ?? []
     for (const key of keys) this.log(key)
     return keys.map((key) => ({public_key: key, seed_in_store: hasKey(key)}))
+  }
+
+  private listAll(operator: Operator): KeyUse[] {
+    const keys = listOperatorKeys(operator)
+    const rows = keys.map((key) => [
+      key.owner,
+      key.purpose,
+      key.seed_in_store ? 'stored' : 'MISSING',
+      key.public_key,
+    ])
+    this.log(
+      renderTable(`Keys of ${operator.name}`, ['Owner', 'Purpose', 'Seed', 'Key'], rows, {
+        shorten: [3],
+      }),
+    )
+    return keys
   }
 }

@@ -1,0 +1,44 @@
+import {AccountCommand} from '../../../../lib/auth/command.ts'
+import {findShared, sharedArgs} from '../../../../lib/auth/exports.ts'
+import {writeNew} from '../../../../lib/auth/files.ts'
+import {signActivation} from '../../../../lib/auth/imports.ts'
+import {findAccountKey, operatorFlag} from '../../../../lib/auth/select.ts'
+import {UsageError} from '../../../../lib/base/errors.ts'
+import {examples, Flags, override, positiveDuration, text} from '../../../../lib/flags/flags.ts'
+
+export default class AuthAccountExportsActivation extends AccountCommand {
+  readonly impact = 'reads'
+  static override summary = 'Create an activation token for an export'
+  static override description =
+    'The other account need not be in the store. Its owner passes the token to `nats auth account imports add --activation`.'
+  static override examples = examples('secret.get OTHER --target-account BUYER --output buyer.jwt')
+  static override args = sharedArgs
+  static override flags = {
+    operator: operatorFlag,
+    'target-account': Flags.string({
+      required: true,
+      helpValue: 'ACCOUNT',
+      summary: 'Account that may import: its public key, or its name in the store',
+    }),
+    expiry: positiveDuration({summary: 'How long the token is valid (default: always)'}),
+    output: text('FILE', 'Write to this file instead of stdout'),
+    force: override('Replace an existing --output file'),
+  }
+
+  async run() {
+    const {args, flags, account} = await this.parseAccount(AuthAccountExportsActivation)
+    const exported = findShared(account.claims.nats, 'exports', args.subject)
+    if (!exported.token_req) {
+      const hint = 'to require a token, use nats auth account exports edit --activation'
+      throw new UsageError(`every account may import ${exported.subject} without a token`, hint)
+    }
+
+    const target = findAccountKey(account.operator, flags['target-account'])
+    const expires = flags.expiry && Math.ceil((Date.now() + flags.expiry) / 1000)
+    const token = signActivation(account, exported, target, expires)
+
+    if (flags.output === undefined) this.log(token)
+    else writeNew(flags.output, `${token}\n`, flags.force)
+    return {subject: exported.subject, account: target, expires, token}
+  }
+}

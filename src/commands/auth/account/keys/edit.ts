@@ -1,0 +1,56 @@
+import {changeAccount} from '../../../../lib/auth/change.ts'
+import {bearerRefused} from '../../../../lib/auth/change-user.ts'
+import type {Role} from '../../../../lib/auth/claims.ts'
+import {AccountCommand} from '../../../../lib/auth/command.ts'
+import {renderRole} from '../../../../lib/auth/render.ts'
+import {accountArg, findRole, operatorFlag} from '../../../../lib/auth/select.ts'
+import {listRoles, listUsers} from '../../../../lib/auth/store.ts'
+import {
+  applyUserFlags,
+  checkRoleTags,
+  clearPermissions,
+  NO_PERMISSIONS,
+  userFlags,
+} from '../../../../lib/auth/user-limits.ts'
+import {UsageError} from '../../../../lib/base/errors.ts'
+import {Args, examples, mayBeEmpty, text} from '../../../../lib/flags/flags.ts'
+
+export default class AuthAccountKeysEdit extends AccountCommand {
+  readonly impact = 'writes'
+  static override summary = 'Edit a role'
+  static override description =
+    'Settings without a flag are kept, and a list of subjects replaces the existing one. Its users keep their credentials, and get the new permissions after `nats auth account push`.'
+  static override aliases = ['update']
+  static override examples = examples('SHOP service --sub-allow "svc.>" --allow-pub-response')
+  static override args = {
+    account: accountArg,
+    role: Args.string({description: 'Role: its name, or its public key (default: the only one)'}),
+  }
+  static override flags = {
+    operator: operatorFlag,
+    description: text('TEXT', 'Description of the role', mayBeEmpty),
+    ...userFlags,
+    'clear-permissions': clearPermissions,
+  }
+
+  async run(): Promise<Role> {
+    const {args, flags, account} = await this.parseAccount(AuthAccountKeysEdit)
+    const {key} = findRole(account, args.role)
+    const users = listUsers(account).filter(({claims}) => claims.iss === key)
+    if (flags.bearer && account.claims.nats.limits?.disallow_bearer) throw bearerRefused(account)
+
+    const changed = await changeAccount(account, (claims) => {
+      const role = listRoles({...account, claims}).find((one) => one.key === key)
+      if (!role) throw new UsageError(`the key ${key} is no role: its users have own permissions`)
+
+      if (flags.description !== undefined) role.description = flags.description || undefined
+      if (flags['clear-permissions']) Object.assign(role.template, NO_PERMISSIONS)
+      applyUserFlags(role.template, flags, true)
+      for (const user of users) checkRoleTags(role, user.claims.nats.tags, claims.nats.tags)
+    })
+
+    const role = listRoles(changed).find((one) => one.key === key)!
+    this.log(renderRole(role))
+    return role
+  }
+}

@@ -1,0 +1,60 @@
+import {listAccountKeys} from '../../../lib/auth/keys.ts'
+import {describeKeptSeeds, listImporters, removeFolder} from '../../../lib/auth/remove.ts'
+import {removeFromServers} from '../../../lib/auth/resolver.ts'
+import {ResolverCommand} from '../../../lib/auth/resolver-command.ts'
+import {isSystem, operatorFlag} from '../../../lib/auth/select.ts'
+import {listAccounts, listUsers} from '../../../lib/auth/store.ts'
+import {UsageError} from '../../../lib/base/errors.ts'
+import {joinWithAnd} from '../../../lib/base/text.ts'
+import {Args, confirmation, examples, Flags} from '../../../lib/flags/flags.ts'
+import {counted} from '../../../lib/output/human.ts'
+
+export default class AuthAccountRm extends ResolverCommand {
+  readonly impact = 'deletes'
+  static override summary = 'Remove an account'
+  static override description =
+    'Removes its JWT and those of its users from the store. Their seeds are kept. The servers keep accepting the account unless --push is given, which needs a user of the system account and `allow_delete` in the resolver. Its streams stay on their disks: `nats server account purge` deletes them.'
+  static override aliases = ['remove', 'delete']
+  static override examples = examples('OTHER --force', 'OTHER --push --dry-run --context ACME-sys')
+  static override args = {
+    account: Args.string({required: true, description: 'Name or public key of the account'}),
+  }
+  static override flags = {
+    operator: operatorFlag,
+    push: Flags.boolean({summary: 'Remove it from the servers too, and disconnect its clients'}),
+    ...confirmation,
+  }
+
+  async run() {
+    const {flags, account} = await this.parseAccount(AuthAccountRm)
+    const {name, claims, operator} = account
+    if (isSystem(account)) {
+      const hint = 'choose another one first: nats auth operator edit --system-account NAME'
+      throw new UsageError(`${name} is the system account of operator ${operator.name}`, hint)
+    }
+
+    const users = listUsers(account)
+    const seeds = describeKeptSeeds(listAccountKeys(account))
+    const importers = listImporters(account, listAccounts(operator))
+    if (importers.length > 0) {
+      this.warn(`WARNING: ${name} has exports that ${joinWithAnd(importers)} imports`)
+    }
+
+    const audience = flags.push ? await this.findAudience() : undefined
+    const where = audience
+      ? `the store and ${counted(audience.names.length, 'server')}`
+      : 'the store'
+    const effect = `account ${name} of operator ${operator.name} with ${counted(users.length, 'user')} from ${where}`
+    const result = {name, public_key: claims.sub, users: users.map((user) => user.name)}
+    if (flags['dry-run']) return this.preview(`remove ${effect}`, result)
+    await this.confirm(`Remove ${effect}?`, flags)
+
+    // The store comes last, so that the command can be repeated.
+    if (audience) await removeFromServers(audience, account)
+    await removeFolder(account, users)
+
+    this.logDeletion(`Removed ${effect}; ${seeds}`)
+    if (!audience) this.notice('servers that have the account keep accepting its users')
+    return result
+  }
+}

@@ -1,0 +1,86 @@
+import type {Msg} from '@nats-io/nats-core'
+import {CalloutCommand} from '../../../lib/auth/callout/command.ts'
+import {askProgram} from '../../../lib/auth/callout/grant.ts'
+import {createConfigIssuer, createOperatorIssuer} from '../../../lib/auth/callout/issuer.ts'
+import {loadXkeys, xkeyFlag} from '../../../lib/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '../../../lib/auth/callout/response.ts'
+import {answer, type Service} from '../../../lib/auth/callout/service.ts'
+import {readKey} from '../../../lib/auth/files.ts'
+import {chooseAccount, chooseOperator, findRole, operatorFlag} from '../../../lib/auth/select.ts'
+import {operators} from '../../../lib/auth/store.ts'
+import {describeError, UsageError} from '../../../lib/base/errors.ts'
+import {examples, Flags, positiveDuration, text, withFallbacks} from '../../../lib/flags/flags.ts'
+import {splitCommand} from '../../../lib/message/program.ts'
+
+/** By default, a server waits two seconds. */
+const COMMAND_TIMEOUT_MS = 1500
+
+type Keys = {issuer?: string; operator?: string; account?: string; key?: string}
+
+export default class AuthCalloutServe extends CalloutCommand {
+  readonly impact = 'writes'
+  static override summary = 'Answer auth callout requests, for development and tests'
+  static override description =
+    `Connect as a user that bypasses the callout. A server with auth_callout in its configuration needs --issuer; in operator mode, the keys come from the store.
+
+--command runs a program for each login, without a shell. It gets the request as JSON on stdin, with the password or token in connect_opts. Exit code 0 admits the client, and a JSON object on stdout may choose "account", "name", "permissions" and "expiry". Anything else refuses it, with the first line of stderr as the reason. See \`nats help accounts\`.`
+  static override examples = examples(
+    '--account SHOP --allow-all --context ACME',
+    '--account APP --issuer issuer.nk --command ./dispatch.sh --context ACME',
+  )
+  static override flags = withFallbacks(
+    {
+      'allow-all': Flags.boolean({summary: 'Admit every client'}),
+      command: text('COMMAND', 'Program that decides about each client'),
+      'command-timeout': positiveDuration({summary: 'Refuse a client if the program takes longer'}),
+      account: text('ACCOUNT', 'Account of the admitted clients, unless the program chooses one'),
+      issuer: text('FILE', "Seed of the issuer in the server's configuration"),
+      xkey: xkeyFlag,
+      key: text('ROLE', 'Role of the admitted clients, in operator mode'),
+      operator: operatorFlag,
+    },
+    {'command-timeout': '1.5s'},
+  )
+  static override contradictions = [
+    {'allow-all': ['command', 'command-timeout'], issuer: ['operator', 'key']},
+  ]
+
+  async run() {
+    const {flags} = await this.parse(AuthCalloutServe)
+    const {account, command, 'command-timeout': timeout = COMMAND_TIMEOUT_MS} = flags
+    if (command === undefined && !(flags['allow-all'] && account)) {
+      throw new UsageError('give --command, or --allow-all with --account')
+    }
+
+    const argv = command === undefined ? undefined : splitCommand(command, '--command')
+    const service: Service = {
+      issuer: await openIssuer(flags),
+      xkeys: await loadXkeys(flags.xkey),
+      account,
+      decide: async (request) => (argv ? askProgram(argv, request, timeout) : {}),
+    }
+
+    const receive = (message: Msg) =>
+      answer(message, service).then(
+        (login) => this.report(login),
+        (error) => this.warn(`Cannot answer a request: ${describeError(error).message}`),
+      )
+    const who = argv ? '' : `; every client is admitted to ${account}`
+    await this.listen(
+      [{subject: CALLOUT_SUBJECT, queue: 'callout', receive}],
+      `Listening on ${CALLOUT_SUBJECT}${who}`,
+    )
+  }
+}
+
+async function openIssuer({issuer, operator, account, key}: Keys) {
+  if (issuer !== undefined) return createConfigIssuer(await readKey(issuer))
+  if (operators().length === 0) {
+    throw new UsageError('there is no key to sign with', 'give --issuer, or create an operator')
+  }
+  if (account === undefined) return createOperatorIssuer(await chooseOperator(operator), key)
+
+  const target = await chooseAccount(account, operator)
+  if (key !== undefined) findRole(target, key)
+  return createOperatorIssuer(target.operator, key)
+}

@@ -1,0 +1,31 @@
+import {CalloutCommand} from '../../../lib/auth/callout/command.ts'
+import {loadXkeys, xkeyFlag} from '../../../lib/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '../../../lib/auth/callout/response.ts'
+import {LoginWatcher, REFUSAL_SUBJECT, RESPONSE_SUBJECT} from '../../../lib/auth/callout/watch.ts'
+import {examples} from '../../../lib/flags/flags.ts'
+
+export default class AuthCalloutWatch extends CalloutCommand {
+  readonly impact = 'reads'
+  static override summary = 'Show each login through an auth callout, and why it failed'
+  static override description =
+    'Connect as a user that bypasses the callout, such as that of the service. Clients only get "Authorization Violation"; this shows the reason that the server publishes in the account of the callout. Passwords and tokens are never shown.'
+  static override examples = examples('--context ACME')
+  static override flags = {xkey: xkeyFlag}
+
+  async run() {
+    const {flags} = await this.parse(AuthCalloutWatch)
+    const watcher = new LoginWatcher(await loadXkeys(flags.xkey), {
+      report: (login) => this.report(login),
+      warn: this.warn,
+    })
+
+    await this.listen(
+      [
+        {subject: CALLOUT_SUBJECT, receive: (message) => watcher.onRequest(message)},
+        {subject: RESPONSE_SUBJECT, receive: (message) => watcher.onResponse(message)},
+        {subject: REFUSAL_SUBJECT, receive: (message) => watcher.onRefusal(message)},
+      ],
+      'Listening for logins; they only appear in the account of the callout',
+    ).finally(() => watcher.close())
+  }
+}

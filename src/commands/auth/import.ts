@@ -1,0 +1,58 @@
+import type {KeyPair} from '@nats-io/nkeys'
+import type {AccountClaims, Claims} from '../../lib/auth/claims.ts'
+import {AccountCommand} from '../../lib/auth/command.ts'
+import {readKey, readText, shownFile} from '../../lib/auth/files.ts'
+import {planAccountImport, planUserImport} from '../../lib/auth/import.ts'
+import {readJwt} from '../../lib/auth/jwt.ts'
+import {extractKey, hasSeed, requireSeed} from '../../lib/auth/nkeys.ts'
+import {chooseOperator, operatorFlag} from '../../lib/auth/select.ts'
+import {hasKey} from '../../lib/auth/store.ts'
+import {UsageError} from '../../lib/base/errors.ts'
+import {Args, examples, override} from '../../lib/flags/flags.ts'
+
+export default class AuthImport extends AccountCommand {
+  readonly impact = 'writes'
+  static override summary = 'Import an account or a user'
+  static override description =
+    'Saves an account JWT, a user JWT or a credentials file in the store. Asks before replacing another version. For an operator, use `nats auth operator import`.'
+  static override examples = examples('alice.creds')
+  static override args = {
+    file: Args.string({required: true, description: 'File with the JWT or the credentials'}),
+    key: Args.string({multiple: true, description: 'Files with the seeds of its keys'}),
+  }
+  static override flags = {operator: operatorFlag, force: override('Replace another version')}
+
+  async run() {
+    const {args, flags} = await this.parse(AuthImport)
+    const where = shownFile(args.file)
+    const text = await readText(args.file)
+    const imported = readJwt<AccountClaims>(text, where)
+    const {sub, name, nats} = imported.claims
+    if (nats.type !== 'account' && nats.type !== 'user') {
+      const hint = 'for an operator, use nats auth operator import'
+      throw new UsageError(`${where} has neither an account nor a user`, hint)
+    }
+
+    const keys = await Promise.all((args.key ?? []).map((file) => readKey(file)))
+    if (hasSeed(text)) keys.push(extractKey(text, where))
+    checkKeys(imported.claims, keys)
+
+    const operator = await chooseOperator(flags.operator)
+    const plan = (nats.type === 'user' ? planUserImport : planAccountImport)(operator, imported)
+    await this.store(plan, flags, keys)
+
+    this.log(`Imported ${plan.title}${hasKey(sub) ? '' : ', without its seed'}`)
+    return {type: nats.type, name, public_key: sub, seed_in_store: hasKey(sub)}
+  }
+}
+
+function checkKeys({sub, nats}: Claims<AccountClaims>, keys: KeyPair[]): void {
+  const signing = (nats.signing_keys ?? []).map((key) => (typeof key === 'string' ? key : key.key))
+  const known = [sub, ...signing, nats.authorization?.xkey]
+  for (const key of keys) {
+    requireSeed(key, 'be imported')
+    if (!known.includes(key.getPublicKey())) {
+      throw new UsageError(`${key.getPublicKey()} is not a key of this ${nats.type}`)
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import {listOperatorKeys} from '../../../lib/auth/keys.ts'
+import {describeKeptSeeds, removeFolder} from '../../../lib/auth/remove.ts'
+import {chooseOperator, selectedOperator, selectOperator} from '../../../lib/auth/select.ts'
+import {listAccounts, listUsers} from '../../../lib/auth/store.ts'
+import {NatsCommand} from '../../../lib/command.ts'
+import {Args, confirmation, examples} from '../../../lib/flags/flags.ts'
+import {counted} from '../../../lib/output/human.ts'
+
+export default class AuthOperatorRm extends NatsCommand {
+  readonly impact = 'deletes'
+  static override summary = 'Remove an operator'
+  static override description =
+    'Removes its JWT and those of its accounts and users from the store. Their seeds are kept, and servers are not changed. `nats auth operator backup` saves everything first.'
+  static override aliases = ['remove', 'delete']
+  static override examples = examples('OLD --force')
+  static override args = {name: Args.string({required: true, description: 'Name of the operator'})}
+  static override flags = confirmation
+
+  async run() {
+    const {args, flags} = await this.parse(AuthOperatorRm)
+    const operator = await chooseOperator(args.name)
+    const {name, claims} = operator
+    const accounts = listAccounts(operator)
+    const users = accounts.flatMap((account) => listUsers(account))
+    const seeds = describeKeptSeeds(listOperatorKeys(operator))
+
+    const effect = `operator ${name} with ${counted(accounts.length, 'account')} and ${counted(users.length, 'user')}`
+    const result = {name, public_key: claims.sub, accounts: accounts.map((account) => account.name)}
+    if (flags['dry-run']) return this.preview(`remove ${effect}`, result)
+    await this.confirm(`Remove ${effect}?`, flags)
+
+    await removeFolder(operator, users)
+    if (selectedOperator() === name) selectOperator('')
+
+    this.log(`Removed ${effect}; ${seeds}`)
+    return result
+  }
+}
