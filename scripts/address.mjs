@@ -7,7 +7,9 @@ const root = join(import.meta.dirname, '..')
 const read = (name) => readFileSync(join(root, name), 'utf8')
 const address = JSON.parse(read('package.json')).repository.replace('github:', '')
 const [, earlier] = read('install.sh').match(/github\.com\/([^/]+\/[^/]+)\/releases/)
-const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+const pages = readdirSync(join(root, 'docs'), {recursive: true}).filter((name) =>
+  name.endsWith('.md'),
+)
 for (const name of ['install.sh', 'README.md', ...pages.map((page) => join('docs', page))]) {
   writeFileSync(join(root, name), read(name).replaceAll(earlier, address))
 }

@@ -2,7 +2,7 @@ import {readFile} from 'node:fs/promises'
 import {join} from 'node:path'
 
 // Modules that libraries load although this program rarely or never needs them.
-// docs/dependencies.md explains the largest ones.
+// docs/contributing/dependencies.md explains the largest ones.
 
 const here = (file) => join(import.meta.dirname, 'slim', file)
 

@@ -7,7 +7,7 @@ import {startProgram} from './support/run/cli.ts'
 
 /** Stands for the owner of the repository until it has a public address. */
 const PLACEHOLDER = /\b_OWNER_\b/
-const INSTALL_PAGE = join(ROOT, 'docs', 'install.md')
+const INSTALL_PAGE = join(ROOT, 'docs', 'guides', 'install.md')
 
 const hasPlaceholder = (path: string) => PLACEHOLDER.test(readFileSync(path, 'utf8'))
 const isPublic = !hasPlaceholder(join(ROOT, 'package.json'))

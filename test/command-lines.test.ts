@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {describeBuild} from '../scripts/program.mjs'
 import {findFault, findInvocations} from './support/pages/command-lines.ts'
+import {PAGES as MANUAL} from './support/pages/manual.ts'
 import {BUILD, ROOT} from './support/program/build.ts'
 
 const read = (name: string) => readFileSync(join(ROOT, name), 'utf8')
@@ -11,9 +12,7 @@ const PAGES = [
   'README.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
-  ...readdirSync(join(ROOT, 'docs')).flatMap((name) =>
-    name.endsWith('.md') ? [`docs/${name}`] : [],
-  ),
+  ...MANUAL.map((name) => `docs/${name}`),
 ]
 
 /** The command lines in a text: between backticks, or after a colon. */

@@ -9,7 +9,7 @@ import {nats} from './support/run/cli.ts'
 import {startServer} from './support/servers/server.ts'
 import {installedServer} from './support/servers/versions.ts'
 
-test('the recipes of docs/cookbook.md work in their order', async () => {
+test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   const [prod, other] = await Promise.all([
     startServer({jetstream: true}),
     startServer({jetstream: true}),
@@ -27,7 +27,7 @@ test('the recipes of docs/cookbook.md work in their order', async () => {
     'kv put CONFIG theme dark',
   ])
 
-  const page = readFileSync(join(ROOT, 'docs', 'cookbook.md'), 'utf8')
+  const page = readFileSync(join(ROOT, 'docs', 'guides', 'cookbook.md'), 'utf8')
   const [, settings] = /`settings\.yaml`.*?```yaml\n(.*?)```/s.exec(page)!
   writeFileSync(join(home, 'settings.yaml'), settings!)
   const recipes = readCodeBlocks(page).flat()

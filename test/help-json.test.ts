@@ -90,7 +90,7 @@ test('shows the JSON that a command prints, with an example', () => {
   ])
 })
 
-test('has the exit codes of docs/output.md', () => {
+test('has the exit codes of docs/reference/output.md', () => {
   const meanings = [...new Set(program.exit_codes.map(({meaning}) => meaning))]
   const rows = meanings.map((meaning) => {
     const codes = program.exit_codes
@@ -99,7 +99,7 @@ test('has the exit codes of docs/output.md', () => {
     return [codes.join(', '), meaning]
   })
 
-  const [, table = ''] = readFileSync(join(ROOT, 'docs/output.md'), 'utf8').split(
+  const [, table = ''] = readFileSync(join(ROOT, 'docs/reference/output.md'), 'utf8').split(
     /^\| code .*\n.*\n/m,
   )
   const found = [...table.split('\n\n')[0]!.matchAll(/^\| (.*?) *\| (.*?) *\|$/gm)]

@@ -1,8 +1,9 @@
-import {mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
+import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import {stripVTControlCharacters} from 'node:util'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from './support/lifetime.ts'
+import {PAGES} from './support/pages/manual.ts'
 import {findMissingLines, readExamples} from './support/pages/shown-output.ts'
 import {ROOT} from './support/program/build.ts'
 import {startProgram} from './support/run/cli.ts'
@@ -10,7 +11,7 @@ import {wrapInTerminal} from './support/run/terminal.ts'
 import {startServer} from './support/servers/server.ts'
 import {installedServer} from './support/servers/versions.ts'
 
-const readPage = (name: string) => readFileSync(join(ROOT, 'docs', name), 'utf8')
+const readPage = (name: string) => readFileSync(join(ROOT, 'docs', 'guides', name), 'utf8')
 
 const ORDERS = [
   'stream add ORDERS --subjects orders.> --defaults',
@@ -24,11 +25,8 @@ const DEAD_LETTER = [
 ]
 
 test('the index links to every page', () => {
-  const index = readPage('README.md')
-  const pages = readdirSync(join(ROOT, 'docs')).filter(
-    (name) => name.endsWith('.md') && name !== 'README.md',
-  )
-  expect(pages.filter((name) => !index.includes(`](${name})`))).toEqual([])
+  const index = readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8')
+  expect(PAGES.filter((name) => !index.includes(`](${name})`))).toEqual([])
 })
 
 test('the blocks of the quick start can be pasted into a terminal, and print what it shows', async () => {

@@ -24,7 +24,12 @@ const list = (folder: string) =>
     .map((name) => `${folder}/${name}`)
 
 /** The examples of commands and guides are run by tests, too. */
-const files = [...list('test'), ...list('src/commands'), 'docs/cookbook.md', 'docs/quick-start.md']
+const files = [
+  ...list('test'),
+  ...list('src/commands'),
+  'docs/guides/cookbook.md',
+  'docs/guides/quick-start.md',
+]
   .filter((file) => !/portable\.test\.ts$|run\/terminal\.ts$/.test(file))
   .map((file) => ({file, text: readFileSync(join(root, file), 'utf8')}))
 

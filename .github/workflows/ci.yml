@@ -39,7 +39,7 @@ jobs:
           key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers/versions.ts') }}
       - if: runner.os != 'Windows'
         run: .ci/run
-      # docs/development.md says which tests these are.
+      # docs/contributing/development.md says which tests these are.
       - if: runner.os == 'Windows'
         run: npm ci && npm test -- --retry=2
         shell: bash

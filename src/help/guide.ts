@@ -1,3 +1,4 @@
+import {basename} from 'node:path'
 import {lexer, type Token, type Tokens} from 'marked'
 import {largest} from '../lib/base/integers.ts'
 import {join, styled, styles, type Text} from '../lib/output/sanitize.ts'
@@ -80,8 +81,9 @@ function plain(token: {type?: string; text?: string; tokens?: Token[]}): string 
 
 function linkText({href, tokens}: Tokens.Link): string {
   const text = tokens.map(plain).join('')
-  const [page] = href.split('#')
-  const [name] = Object.entries(guides).find(([, guide]) => guide.page === page) ?? []
+  const file = basename(href.split('#')[0]!)
+  const isGuide = ({page}: {page: string}) => basename(page) === file && !href.includes('commands/')
+  const [name] = Object.entries(guides).find(([, guide]) => isGuide(guide)) ?? []
   if (name) return `${text} (nats help ${name})`
   return /^https?:/.test(href) && href !== text ? `${text} (${href})` : text
 }

@@ -5,7 +5,7 @@ import type {Impact, ImpactOfFlags} from '../lib/connection/impact.ts'
 import {type Arg, type Command, type Flag, usage} from './help.ts'
 
 /**
- * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/output.md
+ * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/reference/output.md
  * describes it.
  */
 export type Program = {

@@ -426,8 +426,8 @@ describe('apply', () => {
     await fails('apply -f a.yaml --context prod', 2, '[prod] Apply 1 change?', env)
   })
 
-  test('the workflows in docs/apply.md show, apply and detect changes', async () => {
-    const text = readFileSync(join(ROOT, 'docs', 'apply.md'), 'utf8')
+  test('the workflows in docs/guides/apply.md show, apply and detect changes', async () => {
+    const text = readFileSync(join(ROOT, 'docs', 'guides', 'apply.md'), 'utf8')
     const blocks = [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => parse(block!))
     const github = blocks.find(({jobs}) => jobs)
     const gitlab = blocks.find(({drift}) => drift)

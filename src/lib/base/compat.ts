@@ -1,4 +1,4 @@
-// NATS_COMPAT=go: what changes for scripts that were written for the Go client. docs/migrating.md
+// NATS_COMPAT=go: what changes for scripts that were written for the Go client. docs/guides/migrating.md
 // describes it.
 import {type EndingKind, ExitCode, UsageError} from './errors.ts'
 import {quote} from './text.ts'

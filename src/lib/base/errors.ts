@@ -1,7 +1,7 @@
 import {maskSecrets} from './secrets.ts'
 import {cut, quote} from './text.ts'
 
-/** Exit codes, as listed in docs/output.md. */
+/** Exit codes, as listed in docs/reference/output.md. */
 export const ExitCode = {
   Done: 0,
   Failed: 1,

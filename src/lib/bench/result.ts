@@ -11,7 +11,7 @@ import type {ClientRole} from './plan.ts'
 import type {Totals} from './tally.ts'
 
 /**
- * The result of a benchmark: the JSON that `--json` prints and all reports use (docs/output.md).
+ * The result of a benchmark: the JSON that `--json` prints and all reports use (docs/reference/output.md).
  */
 export type BenchmarkResult = {
   format: 'nats-bench/1'

@@ -2,7 +2,7 @@ import {type Integer, toInteger} from '../base/integers.ts'
 import {nanoTime} from '../base/units.ts'
 import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
-// The parts of decoded values, in the form that JSON can represent. docs/output.md describes them.
+// The parts of decoded values, in the form that JSON can represent. docs/reference/output.md describes them.
 
 export type PlainMap = {[key: string]: unknown}
 

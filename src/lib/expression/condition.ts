@@ -7,7 +7,7 @@ import type {ValueType} from './types.ts'
 import {formatValue} from './values.ts'
 
 /**
- * A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/expressions.md
+ * A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/reference/expressions.md
  * has the language.
  */
 export class Condition {

@@ -179,7 +179,7 @@ export function valueSize(frame: Frame): number {
   return onlySizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
 }
 
-/** The JSON of an entry (docs/output.md). */
+/** The JSON of an entry (docs/reference/output.md). */
 export type EntryRecord = {
   bucket: string
   key: string
@@ -230,7 +230,7 @@ export const describesValue = ([name]: HeaderList[number]) => !/^(Nats-|KV-Opera
 export const isKept = (header: HeaderList[number]) =>
   header[0] === 'Nats-TTL' || describesValue(header)
 
-/** An entry as a line of JSON (docs/output.md). */
+/** An entry as a line of JSON (docs/reference/output.md). */
 export const entryLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
 
 /** Renders valid UTF-8 as text, and other values as base64. */

@@ -141,7 +141,7 @@ function decodeBase64(text: unknown, name: string): Buffer {
 
 /**
  * Headers that servers and consumers add, or that only apply to the first write. With them, a
- * server would reject or drop the message, or delete a schedule. docs/output.md lists them.
+ * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists them.
  */
 const OF_FIRST_WRITE =
   /^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i

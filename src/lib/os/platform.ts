@@ -5,7 +5,7 @@ import {CliError} from '../base/errors.ts'
 /**
  * Differences between Linux, macOS and Windows. test/layers.test.ts checks that all other code uses
  * this module. The system is a parameter, so that each variant can be tested anywhere; other
- * systems are treated like Linux. docs/development.md lists the differences.
+ * systems are treated like Linux. docs/contributing/development.md lists the differences.
  */
 
 type Environment = Record<string, string | undefined>

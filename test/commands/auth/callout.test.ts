@@ -199,10 +199,10 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   expect((await json('auth account info AUTH')).callout).toBeUndefined()
 })
 
-test('the session in docs/auth.md works', async () => {
+test('the session in docs/guides/auth.md works', async () => {
   const {options} = place()
   const [port] = await freePorts(1)
-  const [lines] = readCodeBlocks(readFileSync(join(ROOT, 'docs', 'auth.md'), 'utf8'))
+  const [lines] = readCodeBlocks(readFileSync(join(ROOT, 'docs', 'guides', 'auth.md'), 'utf8'))
   const typed = lines!.map((line) => line.replace('4333', String(port)))
   const env = {NATS_SERVER_BIN: (await installedServer('newest'))!}
 

@@ -286,8 +286,8 @@ describe('a run', () => {
   })
 })
 
-describe('docs/bench-plans.md', () => {
-  const text = readFileSync(join(ROOT, 'docs/bench-plans.md'), 'utf8')
+describe('docs/reference/bench-plans.md', () => {
+  const text = readFileSync(join(ROOT, 'docs/reference/bench-plans.md'), 'utf8')
   const plans = [...text.matchAll(/```yaml\n([\s\S]*?)```/g)].map((match) => match[1]!)
 
   test('contains examples', () => expect(plans.length).toBe(5))

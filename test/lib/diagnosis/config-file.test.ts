@@ -83,8 +83,8 @@ test('reports a missing file', () =>
     '"no-such.yaml": there is no such file',
   ))
 
-test('accepts the example in docs/checks.md', async () => {
-  const text = readFileSync(join(ROOT, 'docs', 'checks.md'), 'utf8')
+test('accepts the example in docs/guides/checks.md', async () => {
+  const text = readFileSync(join(ROOT, 'docs', 'guides', 'checks.md'), 'utf8')
   const [, example] = /```yaml\n(context[\s\S]*?)```/.exec(text)!
   expect(await read(example!.replace('prod-system', 'prod'))).toHaveLength(3)
 })

@@ -236,7 +236,7 @@ describe('Condition', () => {
   })
 
   test('the guide has every function', () => {
-    const guide = readFileSync(join(ROOT, 'docs', 'expressions.md'), 'utf8')
+    const guide = readFileSync(join(ROOT, 'docs', 'reference', 'expressions.md'), 'utf8')
     expect([...FUNCTIONS.keys()].filter((name) => !guide.includes(`\`${name}(`))).toEqual([])
   })
 })

@@ -36,7 +36,7 @@ type JobDraft = {fields: Map<string, YamlEntry>; sweep: Map<string, YamlEntry>; 
 type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweeps: MatrixAxis[]}
 
 /**
- * Reads a plan file (docs/bench-plans.md) and resolves its sweeps.
+ * Reads a plan file (docs/reference/bench-plans.md) and resolves its sweeps.
  *
  * @param file the name for errors
  * @throws UsageError that describes all faults with their positions

@@ -9,7 +9,7 @@ import {Decimal} from './decimal.ts'
 import {isPlainNumber} from './json-numbers.ts'
 
 /**
- * The codec of an Avro type. docs/avro.md describes its JSON.
+ * The codec of an Avro type. docs/reference/avro.md describes its JSON.
  *
  * @param path a schema file, or a folder with .avsc files
  * @param name of the type, which may lack the namespace; not needed for the type of a file

@@ -26,7 +26,7 @@ export type CheckJob = Task & {
 const MAX_SIZE = 2 ** 20
 
 /**
- * Reads the checks of `server check all` and the exporter from a file (see docs/checks.md).
+ * Reads the checks of `server check all` and the exporter from a file (see docs/guides/checks.md).
  *
  * @param findSettings returns the connection settings of a context.
  * @throws CliError when it does not exist
